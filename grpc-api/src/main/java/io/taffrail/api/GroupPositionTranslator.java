@@ -2,15 +2,12 @@
 package io.taffrail.api;
 
 import io.taffrail.api.v1.GroupPosition;
-import io.taffrail.api.v1.Position;
-import io.taffrail.model.LogPosition;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 
 /** Translator of a member's positions. */
 public final class GroupPositionTranslator {
@@ -44,20 +41,12 @@ public final class GroupPositionTranslator {
                             TopicId.parse(position.getTopicId()),
                             position.getPartition()),
                     position.getGrant(),
-                    toModel(position.getPosition()),
+                    PositionTranslator.toModel(position.getPosition()),
                     position.getMetadata());
         } catch (IllegalArgumentException e) {
             throw RefusedException.invalidArgument(
                     field, "must name a partition as the broker did: " + e.getMessage());
         }
-    }
-
-    public static LogPosition toModel(Position position) {
-        return new LogPosition(
-                position.getOffset(),
-                position.hasLeaderEpoch()
-                        ? OptionalInt.of(position.getLeaderEpoch())
-                        : OptionalInt.empty());
     }
 
     public static List<GroupPosition> toProto(List<GrantedPosition> positions) {
@@ -70,7 +59,7 @@ public final class GroupPositionTranslator {
                 .setPartition(position.partition().partition())
                 .setTopicId(position.partition().topicId().toString())
                 .setGrant(position.grant())
-                .setPosition(toProto(position.position()))
+                .setPosition(PositionTranslator.toProto(position.position()))
                 .setMetadata(position.metadata())
                 .build();
     }
@@ -88,11 +77,5 @@ public final class GroupPositionTranslator {
                 .setFromOffset(Math.min(earlierEndOffset, firstOffset))
                 .setGapEndOffset(Math.max(earlierEndOffset, firstOffset))
                 .build();
-    }
-
-    public static Position toProto(LogPosition position) {
-        Position.Builder translated = Position.newBuilder().setOffset(position.offset());
-        position.leaderEpoch().ifPresent(translated::setLeaderEpoch);
-        return translated.build();
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.consume;
 
-import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Compression;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.Delivery;
@@ -93,7 +93,7 @@ record ConsumeTerms(
                 .setTopicId(from.partition().topicId().toString())
                 .setStart(
                         StartPosition.newBuilder()
-                                .setPosition(GroupPositionTranslator.toProto(from.position())))
+                                .setPosition(PositionTranslator.toProto(from.position())))
                 .setDelivery(decoded ? Delivery.DELIVERY_RECORDS : Delivery.DELIVERY_BATCHES)
                 .setVerifiesChecksums(clientVerifies)
                 .setMaxResponseBytes(maxResponseBytes)

@@ -4,6 +4,7 @@ package io.taffrail.broker.consume;
 import com.google.rpc.Status;
 import io.grpc.Status.Code;
 import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.ConsumedRecord;
@@ -266,7 +267,7 @@ final class Deliveries implements FetchSlots.Receiver {
             response.close(); // the partition was lost
             return;
         }
-        GrantedPosition next = reading.next.at(GroupPositionTranslator.toModel(found.getNext()));
+        GrantedPosition next = reading.next.at(PositionTranslator.toModel(found.getNext()));
         if (found.getCostRecords() == 0) {
             response.close();
             passGap(reading, next);

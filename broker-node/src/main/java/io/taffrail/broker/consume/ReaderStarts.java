@@ -2,7 +2,7 @@
 package io.taffrail.broker.consume;
 
 import io.grpc.Status;
-import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Isolation;
@@ -153,7 +153,7 @@ final class ReaderStarts {
             return terms.positions().get(partition);
         }
         if (start.hasPosition()) {
-            return GroupPositionTranslator.toModel(start.getPosition());
+            return PositionTranslator.toModel(start.getPosition());
         }
         return found.get(partition);
     }
@@ -193,8 +193,7 @@ final class ReaderStarts {
             }
             if (result.hasPosition()) {
                 positions.put(
-                        result.getPartition(),
-                        GroupPositionTranslator.toModel(result.getPosition()));
+                        result.getPartition(), PositionTranslator.toModel(result.getPosition()));
             }
         }
         return positions;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.consume;
 
-import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.StartPosition;
@@ -78,7 +78,7 @@ record ReaderTerms(
                     each.getPartition() >= 0 && each.getPosition().getOffset() >= 0,
                     "positions",
                     "must not have a negative partition or offset");
-            positions.put(each.getPartition(), GroupPositionTranslator.toModel(each.getPosition()));
+            positions.put(each.getPartition(), PositionTranslator.toModel(each.getPosition()));
         }
         return positions;
     }

@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
@@ -219,7 +220,7 @@ final class CoordinatorAnswers {
                                 GroupPosition.newBuilder()
                                         .setTopicId(partition.topicId().toString())
                                         .setPartition(partition.partition())
-                                        .setPosition(GroupTranslator.toProto(position))));
+                                        .setPosition(PositionTranslator.toProto(position))));
         return previous.build();
     }
 

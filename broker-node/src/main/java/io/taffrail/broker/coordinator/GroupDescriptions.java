@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.protobuf.Timestamp;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
@@ -276,11 +277,11 @@ final class GroupDescriptions {
         Optional<Claim> claim = state.table().claim(groupId, partition);
         claim.map(Claim::metadata).ifPresent(position::setMetadata);
         claim.flatMap(Claim::verbatim)
-                .map(GroupTranslator::toProto)
+                .map(PositionTranslator::toProto)
                 .ifPresent(described::setVerbatimPosition);
         claim.filter(Claim::hasPosition)
                 .map(Claim::position)
-                .map(GroupTranslator::toProto)
+                .map(PositionTranslator::toProto)
                 .ifPresent(position::setPosition);
         claim.filter(state.roster(groupId)::owns)
                 .flatMap(Claim::owner)

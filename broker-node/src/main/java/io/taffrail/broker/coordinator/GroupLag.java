@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.protobuf.Duration;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
@@ -200,7 +201,7 @@ final class GroupLag {
                 ? Optional.of(
                         new Asked(
                                 offset,
-                                GroupTranslator.toModel(position.getPosition()).leaderEpoch(),
+                                PositionTranslator.toModel(position.getPosition()).leaderEpoch(),
                                 Question.record(
                                         GroupTranslator.toModel(position).partition(), offset)))
                 : Optional.empty();

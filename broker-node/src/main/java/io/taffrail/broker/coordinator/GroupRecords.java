@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredClaim;
 import io.taffrail.api.internal.v1.StoredGroup;
 import io.taffrail.api.internal.v1.StoredLease;
@@ -140,10 +141,10 @@ final class GroupRecords {
         if (claim.start().isPresent()) {
             stored.setStart(GroupTranslator.toProto(claim.start().get()));
         } else {
-            stored.setPosition(GroupTranslator.toProto(claim.position()));
+            stored.setPosition(PositionTranslator.toProto(claim.position()));
         }
         claim.commitTimeMs().ifPresent(stored::setCommitTimeMs);
-        claim.verbatim().map(GroupTranslator::toProto).ifPresent(stored::setVerbatim);
+        claim.verbatim().map(PositionTranslator::toProto).ifPresent(stored::setVerbatim);
         return stored.build();
     }
 
@@ -217,7 +218,7 @@ final class GroupRecords {
                 GroupTranslator.unlessEmpty(stored.getOwner()).map(String::intern),
                 GroupTranslator.unlessEmpty(stored.getPrincipal()).map(String::intern),
                 stored.getGrant(),
-                GroupTranslator.toModel(stored.getPosition()),
+                PositionTranslator.toModel(stored.getPosition()),
                 stored.hasStart()
                         ? Optional.of(GroupTranslator.toModel(stored.getStart()))
                         : Optional.empty(),
@@ -226,7 +227,7 @@ final class GroupRecords {
                         ? OptionalLong.of(stored.getCommitTimeMs())
                         : OptionalLong.empty(),
                 stored.hasVerbatim()
-                        ? Optional.of(GroupTranslator.toModel(stored.getVerbatim()))
+                        ? Optional.of(PositionTranslator.toModel(stored.getVerbatim()))
                         : Optional.empty(),
                 KeptFields.of(stored.getUnknownFields()));
     }

@@ -3,6 +3,7 @@ package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
 import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
@@ -214,7 +215,7 @@ final class GroupResets {
         if (!to.hasPosition()) {
             return offsets.find(topicId, partitions, GroupTranslator.toModel(to));
         }
-        LogPosition target = GroupTranslator.toModel(to.getPosition());
+        LogPosition target = PositionTranslator.toModel(to.getPosition());
         GroupStart latest = new GroupStart(GroupStart.Kind.BEFORE_LATEST, 0);
         return offsets.find(topicId, partitions, GroupStart.EARLIEST)
                 .thenCombine(
@@ -303,7 +304,7 @@ final class GroupResets {
     }
 
     private static io.taffrail.api.v1.Position toProto(Found.At at) {
-        return GroupTranslator.toProto(at.position());
+        return PositionTranslator.toProto(at.position());
     }
 
     private GroupPosition.Builder named(PartitionId partition) {

@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.protobuf.ByteString;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.Assignor;
@@ -15,7 +16,6 @@ import io.taffrail.api.v1.LeaseGroupResponse;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OwnedPartitions;
-import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupStart;
@@ -26,14 +26,12 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.Terms;
-import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
@@ -46,20 +44,6 @@ public final class GroupTranslator {
     private static final int USUAL_RELEASE_TIMEOUT_MS = 60_000;
 
     private GroupTranslator() {}
-
-    public static Position toProto(LogPosition position) {
-        Position.Builder proto = Position.newBuilder().setOffset(position.offset());
-        position.leaderEpoch().ifPresent(proto::setLeaderEpoch);
-        return proto.build();
-    }
-
-    public static LogPosition toModel(Position position) {
-        return new LogPosition(
-                position.getOffset(),
-                position.hasLeaderEpoch()
-                        ? OptionalInt.of(position.getLeaderEpoch())
-                        : OptionalInt.empty());
-    }
 
     static StartPosition toProto(GroupStart start) {
         return switch (start.kind()) {
@@ -116,7 +100,7 @@ public final class GroupTranslator {
                 position.getTopic(),
                 new PartitionId(TopicId.parse(position.getTopicId()), position.getPartition()),
                 position.getGrant(),
-                toModel(position.getPosition()),
+                PositionTranslator.toModel(position.getPosition()),
                 position.getMetadata());
     }
 
@@ -126,7 +110,7 @@ public final class GroupTranslator {
                 .setPartition(progress.partition().partition())
                 .setTopicId(progress.partition().topicId().toString())
                 .setGrant(progress.grant())
-                .setPosition(toProto(progress.position()))
+                .setPosition(PositionTranslator.toProto(progress.position()))
                 .setMetadata(progress.metadata())
                 .build();
     }

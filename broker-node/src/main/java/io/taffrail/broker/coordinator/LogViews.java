@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.group.LogView;
@@ -68,7 +69,8 @@ final class LogViews {
         if (!record.hasPosition()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        Lookup lookup = new Lookup(partition, GroupTranslator.toModel(record.getPosition()), true);
+        Lookup lookup =
+                new Lookup(partition, PositionTranslator.toModel(record.getPosition()), true);
         return ask(List.of(lookup))
                 .thenApply(
                         views ->
@@ -146,7 +148,7 @@ final class LogViews {
     }
 
     private static OptionalInt epoch(OffsetResult record, OffsetResult latest) {
-        return GroupTranslator.toModel((record.hasPosition() ? record : latest).getPosition())
+        return PositionTranslator.toModel((record.hasPosition() ? record : latest).getPosition())
                 .leaderEpoch();
     }
 }

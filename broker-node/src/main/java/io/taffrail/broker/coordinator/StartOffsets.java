@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import com.google.rpc.Status;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Position;
@@ -70,7 +71,7 @@ public final class StartOffsets {
         if (found instanceof Found.Failed failed) {
             throw StatusTranslator.toException(failed.why());
         }
-        return GroupTranslator.toProto(((Found.At) found).position());
+        return PositionTranslator.toProto(((Found.At) found).position());
     }
 
     /** Finds the same place in several partitions of a topic. Never fails. */
@@ -111,13 +112,13 @@ public final class StartOffsets {
                 return new Found.Failed(result.getError());
             }
         }
-        LogPosition first = GroupTranslator.toModel(results.get(0).getPosition());
+        LogPosition first = PositionTranslator.toModel(results.get(0).getPosition());
         return new Found.At(
                 switch (start.kind()) {
                     case EARLIEST -> first;
                     case AT_TIME ->
                             results.get(1).hasPosition()
-                                    ? GroupTranslator.toModel(results.get(1).getPosition())
+                                    ? PositionTranslator.toModel(results.get(1).getPosition())
                                     : first;
                     case BEFORE_LATEST -> before(first, start.value(), results.get(1));
                 });

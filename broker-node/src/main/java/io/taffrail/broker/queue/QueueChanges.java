@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queue;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.QueuePositions;
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
@@ -10,7 +11,6 @@ import io.taffrail.api.v1.PutQueueResponse;
 import io.taffrail.api.v1.QueueReset;
 import io.taffrail.api.v1.RedriveResponse;
 import io.taffrail.api.v1.ResetQueueResponse;
-import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.metadata.ClusterView;
@@ -194,7 +194,7 @@ final class QueueChanges {
         for (int i = 0; i < positions.getPositionsCount(); i++) {
             model.put(
                     new PartitionId(TopicId.parse(positions.getTopicId()), i),
-                    GroupTranslator.toModel(positions.getPositions(i)));
+                    PositionTranslator.toModel(positions.getPositions(i)));
         }
         return model;
     }

@@ -4,6 +4,7 @@ package io.taffrail.broker.queue;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredCursor;
 import io.taffrail.api.internal.v1.StoredHolder;
 import io.taffrail.api.internal.v1.StoredOpenTask;
@@ -113,7 +114,7 @@ final class QueueRecords {
                 StoredCursor.newBuilder()
                         .setGenerationEpoch(cursor.generation().epoch())
                         .setGenerationNumber(cursor.generation().number())
-                        .setPosition(GroupTranslator.toProto(cursor.position()))
+                        .setPosition(PositionTranslator.toProto(cursor.position()))
                         .setCompactedBelow(cursor.seen().compactedBelow());
         cursor.seen().endOffset().ifPresent(stored::setEndOffset);
         cursor.limit().ifPresent(stored::setLimit);
@@ -203,7 +204,7 @@ final class QueueRecords {
     private static QueueRecord.Cursor cursor(StoredCursor stored) {
         return new QueueRecord.Cursor(
                 new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
-                GroupTranslator.toModel(stored.getPosition()),
+                PositionTranslator.toModel(stored.getPosition()),
                 stored.hasLimit() ? OptionalLong.of(stored.getLimit()) : OptionalLong.empty(),
                 new QueueRecord.Seen(
                         stored.hasEndOffset()

@@ -3,12 +3,12 @@ package io.taffrail.broker.queue;
 
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.broker.task.Read;
@@ -114,7 +114,8 @@ final class TaskReader {
                                     .setStart(
                                             StartPosition.newBuilder()
                                                     .setPosition(
-                                                            GroupTranslator.toProto(read.from())))
+                                                            PositionTranslator.toProto(
+                                                                    read.from())))
                                     .setIsolation(Isolation.ISOLATION_READ_COMMITTED)
                                     .setMaxRecords(read.maxRecords())
                                     .setMaxBytes(maxBytes)
@@ -198,7 +199,7 @@ final class TaskReader {
                 }
             }
             return new Answer(
-                    new Read.Records(records, GroupTranslator.toModel(response.getNext())),
+                    new Read.Records(records, PositionTranslator.toModel(response.getNext())),
                     response.getNext().getOffset() < response.getHighWatermark());
         }
 

@@ -4,7 +4,7 @@ package io.taffrail.testsupport.fake;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.taffrail.api.GroupPositionTranslator;
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.CommitRequest;
@@ -114,7 +114,7 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
     }
 
     private static void store(Claim claim, GroupPosition position) {
-        LogPosition to = GroupPositionTranslator.toModel(position.getPosition());
+        LogPosition to = PositionTranslator.toModel(position.getPosition());
         if (to.isAfter(claim.position)) {
             claim.position = to;
         }
@@ -126,7 +126,7 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
                 .setTopicId(partition.topicId().toString())
                 .setPartition(partition.partition())
                 .setGrant(claim.grant)
-                .setPosition(GroupPositionTranslator.toProto(claim.position))
+                .setPosition(PositionTranslator.toProto(claim.position))
                 .build();
     }
 
@@ -154,12 +154,6 @@ public final class FakeGroups extends GroupServiceGrpc.GroupServiceImplBase {
      */
     public synchronized void breakStreams() {
         members.values().forEach(Stream::breakOff);
-    }
-
-    /** Removes the members without an open stream. */
-    public synchronized void removeAbsentMembers() {
-        members.values().removeIf(stream -> !stream.open);
-        share();
     }
 
     /** Takes all partitions from a member, which did not release them in time. */
