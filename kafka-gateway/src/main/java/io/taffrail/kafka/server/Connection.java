@@ -18,7 +18,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -339,10 +339,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 LOG.warn(
                         "closed the connection of {}, because no broker is available: {}. Check that the cluster runs at the addresses of --bootstrap",
                         channel.remoteAddress(),
-                        PlainText.line(
-                                String.valueOf(
-                                        Objects.requireNonNullElse(failed.getCause(), failed)
-                                                .getMessage())));
+                        PlainText.line(reason(failed)));
             } else if (cause instanceof BadClientException
                     || cause instanceof DecoderException
                     || cause instanceof StatusRuntimeException) {
@@ -358,6 +355,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
             }
         }
         end();
+    }
+
+    /** Prefers the cause, which names the address. That of a closed connection has no text. */
+    static String reason(StatusRuntimeException failed) {
+        return Optional.ofNullable(failed.getCause())
+                .map(Throwable::getMessage)
+                .orElseGet(failed::getMessage);
     }
 
     private void end() {
