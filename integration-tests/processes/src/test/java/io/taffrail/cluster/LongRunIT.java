@@ -66,6 +66,9 @@ class LongRunIT {
     /** Time for which a reader may fall behind. */
     private static final Duration RETENTION = Duration.ofMinutes(2);
 
+    private static final List<Fault> PAUSES =
+            List.of(NodeFaults.PAUSED_LEADER, NodeFaults.PAUSED_CONTROLLER);
+
     private final Random random = BuildSlice.random();
     private final Map<Integer, HostPort> kafkaAddresses = new TreeMap<>();
     @TempDir private Path folder;
@@ -92,6 +95,7 @@ class LongRunIT {
             cluster = started;
             observer = watching;
             upgrade();
+            Instant upgraded = Instant.now();
             createTopicsAndRules();
             StorageTraffic storage = startClients(traffic, packages);
             Usage usage = runFaults(traffic);
@@ -102,6 +106,7 @@ class LongRunIT {
             requireAgedTopics();
             storage.requireCompacted();
             usage.requireFlat();
+            assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
         }
     }
 
@@ -230,18 +235,29 @@ class LongRunIT {
             }
         } while (Instant.now().isBefore(middle));
 
-        for (ClusterNode node : cluster.nodes()) {
-            fillTailBuffer(node.id());
-        }
+        warmUp(traffic);
+        Instant end = Instant.now().plus(half);
         Usage usage = new Usage();
         do {
-            for (Fault fault :
-                    faults(List.of(NodeFaults.PAUSED_LEADER, NodeFaults.PAUSED_CONTROLLER))) {
+            for (Fault fault : faults(PAUSES)) {
                 survive(fault, traffic);
                 usage.sample(cluster, store());
             }
-        } while (Instant.now().isBefore(middle.plus(half)));
+        } while (Instant.now().isBefore(end));
         return usage;
+    }
+
+    /**
+     * Lets the nodes take the memory and threads that they allocate on first use. A node that has
+     * just restarted leads almost nothing, so it is no baseline.
+     */
+    private void warmUp(Traffic traffic) throws Exception {
+        for (ClusterNode node : cluster.nodes()) {
+            fillTailBuffer(node.id());
+        }
+        for (Fault fault : faults(PAUSES)) {
+            survive(fault, traffic);
+        }
     }
 
     /**
