@@ -6,6 +6,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"io"
 	"log/slog"
 	"net"
 	"strings"
@@ -138,6 +139,37 @@ func TestCreateTopicDoesNotFailAtItsOwnFirstAttempt(t *testing.T) {
 		expectEqual(t, Reason(client.CreateTopic(t.Context(), NewTopic{Name: "t"})), want)
 		must(0, client.Close(t.Context()))
 	}
+}
+
+// cutOff sends a heartbeat, and then cannot find the end of the topic.
+type cutOff struct {
+	pb.UnimplementedGroupServiceServer
+}
+
+func (cutOff) Consume(stream pb.GroupService_ConsumeServer) error {
+	return cmp.Or(stream.Send(&pb.ConsumeResponse{}), statusOf("LEADER_UNKNOWN", "UNAVAILABLE", false).Err())
+}
+
+func TestHeartbeatsBeforeARefusalDoNotHideAnOutage(t *testing.T) {
+	listener, server := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer()
+	pb.RegisterAdminServiceServer(server, &takenName{})
+	pb.RegisterGroupServiceServer(server, cutOff{})
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	cancelAtWarning := &slog.HandlerOptions{ReplaceAttr: func(_ []string, a slog.Attr) slog.Attr {
+		if strings.Contains(a.Value.String(), "cannot reach") {
+			cancel()
+		}
+		return a
+	}}
+	client := must(Connect(ctx, listener.Addr().String(), WithLogger(slog.New(slog.NewTextHandler(io.Discard, cancelAtWarning)))))
+	defer client.Close(t.Context())
+
+	_ = client.Read(ctx, "t", ReadOptions{UntilEnd: true}, accept)
+
+	expectEqual(t, ctx.Err(), context.Canceled)
 }
 
 func TestCallsThatNeedNoOpenClientWorkAfterClose(t *testing.T) {

@@ -216,7 +216,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 	s.endStream, s.heard = cancel, time.Now()
 	s.mu.Unlock()
 	writing.Go(func() { s.write(ctx, stream) })
-	for {
+	for isJoined := false; ; {
 		response, err := stream.Recv()
 		if err == io.EOF {
 			return nil
@@ -224,7 +224,10 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 			return err
 		}
 		heard()
-		s.health.answered()
+		// Heartbeats also come from a broker that then refuses.
+		if isJoined = isJoined || response.GetJoined() != nil; isJoined {
+			s.health.answered()
+		}
 		if err := verify(response, s.inbox.terms); err != nil {
 			return err
 		}

@@ -6,6 +6,7 @@ import json
 import math
 import socket
 import threading
+import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -15,11 +16,20 @@ from google.rpc import code_pb2, error_details_pb2, status_pb2
 import taffrail
 import taffrail.aio
 from taffrail.v1 import admin_service_pb2_grpc as admin
+from taffrail.v1 import group_service_pb2_grpc as groups
 from taffrail.v1.admin_service_pb2 import ListTopicsResponse
+from taffrail.v1.group_service_pb2 import ConsumeResponse
 
 
 async def coroutine_function(*arguments: object) -> None:
     pass
+
+
+def refuse(context, code: str, reason: str) -> None:
+    status = status_pb2.Status(code=code_pb2.Code.Value(code))
+    status.details.add().Pack(error_details_pb2.ErrorInfo(domain="taffrail.io", reason=reason))
+    context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
+    context.abort(grpc.StatusCode[code], "")
 
 
 class TakenName(admin.AdminServiceServicer):
@@ -34,11 +44,15 @@ class TakenName(admin.AdminServiceServicer):
         if request.topic == "lost" and not self.has_failed:
             self.has_failed = True
             context.abort(grpc.StatusCode.UNAVAILABLE, "no answer")
-        status = status_pb2.Status(code=code_pb2.ALREADY_EXISTS)
-        info = error_details_pb2.ErrorInfo(domain="taffrail.io", reason="TOPIC_EXISTS")
-        status.details.add().Pack(info)
-        context.set_trailing_metadata([("grpc-status-details-bin", status.SerializeToString())])
-        context.abort(grpc.StatusCode.ALREADY_EXISTS, "")
+        refuse(context, "ALREADY_EXISTS", "TOPIC_EXISTS")
+
+
+class CutOff(groups.GroupServiceServicer):
+    """Broker that sends a heartbeat, and then cannot find the end of the topic."""
+
+    def Consume(self, requests, context):
+        yield ConsumeResponse()
+        refuse(context, "UNAVAILABLE", "LEADER_UNKNOWN")
 
 
 class ConnectingTest(unittest.TestCase):
@@ -149,6 +163,19 @@ class ConnectingTest(unittest.TestCase):
         with self.assertLogs("taffrail") as logs:
             asyncio.run(asyncio.wait_for(main(), 60))
         self.assertIn("the vault is down", logs.output[0])
+
+    def test_heartbeats_before_a_refusal_do_not_hide_an_outage(self) -> None:
+        server = grpc.server(self.enterContext(ThreadPoolExecutor(2)))
+        admin.add_AdminServiceServicer_to_server(TakenName(), server)
+        groups.add_GroupServiceServicer_to_server(CutOff(), server)
+        self.address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+        server.start()
+        self.addCleanup(server.stop, None)
+        client, deadline = self.connect(request_timeout=0.1), time.monotonic() + 30
+        with self.assertLogs("taffrail") as logs, client.read("t", "latest"):
+            while "the reader" not in str(logs.output) and time.monotonic() < deadline:
+                time.sleep(0.05)
+        self.assertRegex("\n".join(logs.output), "reader of t cannot reach .*LEADER_UNKNOWN")
 
     def test_a_topic_counts_as_created_only_after_an_attempt_that_was_sent(self) -> None:
         server = grpc.server(self.enterContext(ThreadPoolExecutor(1)))

@@ -381,7 +381,8 @@ class Subscription:
             self._complain(f"waiting for topics that do not exist: {names}")
         if lost := {each.topic: each.topic_id for each in response.changes.lost}:
             in_thread(lambda: self._report_deleted(lost))
-        self._outage.recovered()
+        if response.HasField("joined"):  # heartbeats also come from a broker that then refuses
+            self._outage.recovered()
         with self.lock:
             if response.HasField("joined"):
                 self._silence = response.joined.session_timeout_ms / 1000
