@@ -21,7 +21,7 @@ import java.util.function.Function;
 
 /** Tables about consumer groups. */
 final class GroupTables {
-    private static final String NO_ANSWER = "?";
+    static final String NO_ANSWER = "?";
 
     private GroupTables() {}
 
@@ -117,7 +117,7 @@ final class GroupTables {
         return lag.isPresent() ? lag.getAsLong() : NO_ANSWER;
     }
 
-    static String time(Optional<Duration> lag) {
+    private static String time(Optional<Duration> lag) {
         return lag.map(Table::time).orElse(NO_ANSWER);
     }
 }

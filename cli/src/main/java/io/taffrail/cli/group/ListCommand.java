@@ -4,6 +4,7 @@ package io.taffrail.cli.group;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.admin.GroupLag;
@@ -11,7 +12,6 @@ import io.taffrail.client.admin.GroupSummary;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -77,11 +77,21 @@ final class ListCommand implements Callable<Integer> {
                 .writeTo(streams.out());
     }
 
-    private static List<Object> cells(GroupLag lag) {
+    static List<Object> cells(GroupLag lag) {
         return List.of(
                 lag.partitionCount(),
                 lag.unknownPartitionCount(),
-                lag.lagRecords(),
-                GroupTables.time(Optional.of(lag.lagTime())));
+                figure(lag, lag.lagRecords()),
+                figure(lag, Table.time(lag.lagTime())));
+    }
+
+    /** Marks a figure that lacks partitions, because it would look like a group that keeps up. */
+    private static Object figure(GroupLag lag, Object known) {
+        if (lag.unknownPartitionCount() == 0) {
+            return known;
+        }
+        return lag.unknownPartitionCount() < lag.partitionCount()
+                ? ">=" + known
+                : GroupTables.NO_ANSWER;
     }
 }
