@@ -300,7 +300,14 @@ final class GroupResets {
                     }
                 });
         return router.setPositions(change.build())
-                .thenApply(previous -> response(targets, previous));
+                .thenApply(previous -> response(targets, previous, othersNote(change)));
+    }
+
+    /** Returns the end of each error's message, because the packages report only one result. */
+    private static String othersNote(SetPositions.Builder change) {
+        return change.getValidateOnly() || change.getPositionsCount() == 0
+                ? ""
+                : " (other partitions were reset: " + change.getPositionsCount() + ")";
     }
 
     private static io.taffrail.api.v1.Position toProto(Found.At at) {
@@ -319,7 +326,7 @@ final class GroupResets {
     }
 
     private ResetGroupOffsetsResponse response(
-            Map<PartitionId, Found> targets, PreviousPositions previous) {
+            Map<PartitionId, Found> targets, PreviousPositions previous, String note) {
         Map<PartitionId, GroupPosition> before = new HashMap<>();
         previous.getPositionsList()
                 .forEach(
@@ -333,12 +340,16 @@ final class GroupResets {
                                 result(
                                         named(partition),
                                         target,
-                                        Optional.ofNullable(before.get(partition)))));
+                                        Optional.ofNullable(before.get(partition)),
+                                        note)));
         return response.build();
     }
 
     private static ResetResult result(
-            GroupPosition.Builder position, Found target, Optional<GroupPosition> before) {
+            GroupPosition.Builder position,
+            Found target,
+            Optional<GroupPosition> before,
+            String note) {
         ResetResult.Builder result = ResetResult.newBuilder();
         before.ifPresent(each -> result.setPreviousOffset(each.getPosition().getOffset()));
         if (target instanceof Found.At at) {
@@ -346,6 +357,8 @@ final class GroupResets {
         }
         Status why = ((Found.Failed) target).why();
         before.ifPresent(each -> position.setPosition(each.getPosition()));
-        return result.setPosition(position).setError(why).build();
+        return result.setPosition(position)
+                .setError(why.toBuilder().setMessage(why.getMessage() + note))
+                .build();
     }
 }

@@ -124,6 +124,41 @@ class GroupPositionsIT {
     }
 
     @Test
+    void aResetThatFailsInPartSaysThatOtherPartitionsHaveMoved() {
+        String wide = name + "-wide";
+        node.createTopic(wide, 2);
+        var unused =
+                node.log()
+                        .append(
+                                AppendRequest.newBuilder()
+                                        .setTopic(wide)
+                                        .setPartition(1)
+                                        .addRecords(NewRecord.getDefaultInstance())
+                                        .build());
+        var request =
+                ResetGroupOffsetsRequest.newBuilder()
+                        .setGroupId(name)
+                        .setTopic(wide)
+                        .setTo(StartPosition.newBuilder().setPosition(at(1)));
+
+        assertThat(firstError(request.clone().setValidateOnly(true)))
+                .isNotEmpty()
+                .doesNotContain("were reset");
+        assertThat(firstError(request.clone().addPartitions(0)))
+                .isNotEmpty()
+                .doesNotContain("were reset");
+        assertThat(firstError(request)).endsWith("(other partitions were reset: 1)");
+    }
+
+    private String firstError(ResetGroupOffsetsRequest.Builder request) {
+        return node.groups()
+                .resetGroupOffsets(request.build())
+                .getResults(0)
+                .getError()
+                .getMessage();
+    }
+
+    @Test
     void anOwnerThatCommitsBeyondTheEndReturnsToItsFormerPosition() throws Exception {
         assertThat(commit(at(4))).isEqualTo("OK");
         try (TestMember member = join(Membership.newBuilder())) {
