@@ -123,6 +123,9 @@ final class Feeding {
                     supply.readOfTasks = firstWanted(supply.lane, hasWorkers).map(this::readFrom);
                     supply.readOfTasks.ifPresent(reads::add);
                 }
+                if (supply.readOfCursor.isEmpty() && supply.readOfTasks.isEmpty()) {
+                    supply.failure = Optional.empty(); // no read follows that could withdraw it
+                }
             }
         }
         return reads;

@@ -78,6 +78,7 @@ final class QueueDriver {
     final QueueMemory memory;
     Queues queues;
     boolean isDeadTopicDown;
+    boolean areLeadersDown;
     private final List<Read> reads = new ArrayList<>();
     private final Map<Read, Long> waitEnds = new HashMap<>();
     private long ms;
@@ -201,6 +202,11 @@ final class QueueDriver {
 
     /** Returns false for a read that waits for records. */
     private boolean answer(Read read) {
+        if (areLeadersDown) {
+            LogFailure why = LogFailure.of(LogError.LEADER_UNKNOWN, "the leader is down");
+            queue().onRead(read, new Read.Failed(why), now());
+            return true;
+        }
         Read.Result result =
                 Stream.of(topic, other, deadTopic)
                         .filter(each -> each.id.equals(read.partition()))

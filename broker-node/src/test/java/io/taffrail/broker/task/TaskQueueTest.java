@@ -57,6 +57,19 @@ class TaskQueueTest {
     }
 
     @Test
+    void aFailedReadIsReportedOnlyWhileTheQueueRepeatsIt() {
+        Client worker = mail.join(1);
+        mail.areLeadersDown = true;
+        mail.pass(1_000);
+        assertThat(figures().obstacle()).contains("records cannot be read: the leader is down");
+
+        worker.die();
+        mail.pass(1_000);
+
+        assertThat(figures().obstacle()).isEmpty();
+    }
+
+    @Test
     void partitionsTakeTurns() {
         Client worker = mail.join(0);
         mail.other.append(0, 0, 0, Optional.empty(), 1);
