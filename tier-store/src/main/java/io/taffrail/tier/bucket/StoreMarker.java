@@ -48,7 +48,7 @@ public final class StoreMarker {
     private static StoreException otherStore(ObjectStore store, UUID storeId) {
         return new StoreException(
                 StoreException.Kind.REFUSED,
-                "%s is not the store of this cluster, because it lacks the object %s%s. Give all brokers the same tier.store: a bucket, or a directory that they share"
+                "%s is not the store of this cluster. Give all brokers the same tier.store: a bucket, or a directory that they share. It lacks the object %s%s"
                         .formatted(store.location(), FOLDER, storeId));
     }
 
