@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Confirmation that this broker still leads the partitions of one ListOffsets call (P30). Any
- * thread may add partitions until {@link #send}, which is called once.
+ * Confirmation that this broker still leads the partitions of one request (P30). Any thread may add
+ * partitions until {@link #send}, which is called once.
  */
 final class LeadershipCheck {
     private static final Duration AT_MOST = Duration.ofSeconds(2);

@@ -215,6 +215,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
         CompletableFuture<Start> found =
                 Start.find(
+                        environment(),
                         log,
                         terms.start(),
                         parts.pump().readers(log.queues(), false, ReadSize.UNLIMITED));

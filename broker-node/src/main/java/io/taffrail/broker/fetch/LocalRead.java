@@ -136,7 +136,9 @@ final class LocalRead {
         if (started) {
             gather();
         } else {
-            whenDone(Start.find(log, bounds.start(), IN_THIS_TURN), this::startAt);
+            whenDone(
+                    Start.find(services.environment(), log, bounds.start(), IN_THIS_TURN),
+                    this::startAt);
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.model.LogFailure;
 import java.util.OptionalLong;
@@ -21,20 +23,49 @@ sealed interface Start {
     /** The log does not contain the start point. */
     record Refused(LogFailure failure) implements Start {}
 
-    /** Looks for a start point. Only a time and the last records need {@code disk}. */
-    static CompletableFuture<Start> find(ReadableLog log, StartPoint point, Executor disk) {
+    /**
+     * Looks for a start point. Only a time and the last records need {@code disk}. A result that a
+     * later leader's records could change is confirmed first (P30).
+     */
+    static CompletableFuture<Start> find(
+            FetchEnvironment environment, ReadableLog log, StartPoint point, Executor disk) {
         if (point instanceof StartPoint.AtTime time) {
-            return log.findByTime(time.timestampMs(), disk).thenApply(Start::of);
+            return log.findByTime(time.timestampMs(), disk)
+                    .thenCompose(
+                            search ->
+                                    search instanceof Search.None
+                                            ? confirm(environment, log, of(search))
+                                            : completedFuture(of(search)));
         }
         if (point instanceof StartPoint.AtOffset at) {
-            return CompletableFuture.completedFuture(log.startAt(at));
+            Start found = log.startAt(at);
+            return found instanceof Refused && at.offset() > log.endOffset()
+                    ? confirm(environment, log, found)
+                    : completedFuture(found);
         }
         if (point instanceof StartPoint.BeforeLatest before) {
-            return before.records() == 0
-                    ? CompletableFuture.completedFuture(latest(log))
-                    : log.findLastRecords(before.records(), Long.MAX_VALUE, disk);
+            return (before.records() == 0
+                            ? completedFuture(latest(log))
+                            : log.findLastRecords(before.records(), Long.MAX_VALUE, disk))
+                    .thenCompose(
+                            found ->
+                                    found instanceof At
+                                            ? confirm(environment, log, found)
+                                            : completedFuture(found));
         }
-        return CompletableFuture.completedFuture(earliest(log));
+        return completedFuture(earliest(log));
+    }
+
+    private static CompletableFuture<Start> confirm(
+            FetchEnvironment environment, ReadableLog log, Start found) {
+        LeadershipCheck check = new LeadershipCheck(environment);
+        CompletableFuture<Boolean> confirmed = check.add(log);
+        check.send();
+        return confirmed.thenApply(
+                isConfirmed ->
+                        isConfirmed
+                                ? log.ended().<Start>map(Refused::new).orElse(found)
+                                : new Refused(Failures.unconfirmedLeader(log)));
     }
 
     static Start earliest(ReadableLog log) {

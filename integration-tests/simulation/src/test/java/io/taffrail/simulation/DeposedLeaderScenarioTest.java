@@ -2,19 +2,29 @@
 package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
+import com.google.common.util.concurrent.SettableFuture;
+import io.grpc.stub.StreamObserver;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.FetchOpen;
+import io.taffrail.api.v1.FetchRequest;
+import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
+import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.RecordsBefore;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -23,7 +33,9 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a leader lists the end of its log (P30), on virtual time. Broker 0 leads first. */
+/**
+ * Tests when a leader relies on the end of its log (P30), on virtual time. Broker 0 leads first.
+ */
 final class DeposedLeaderScenarioTest {
     private static final OffsetQuery LATEST = query().setAnchor(Anchor.ANCHOR_LATEST).build();
 
@@ -53,6 +65,42 @@ final class DeposedLeaderScenarioTest {
         assertThat(list(0, query().setAnchor(Anchor.ANCHOR_EARLIEST).build(), false).hasPosition())
                 .isTrue();
         assertThat(list(1, LATEST, false).getPosition().getOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void aDeposedLeaderStartsNoReaderWhereItsEndDecides() {
+        start(0, 1, 2);
+        depose(0);
+
+        for (StartPosition.Builder start :
+                List.of(
+                        StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_LATEST),
+                        StartPosition.newBuilder().setLastRecords(1),
+                        StartPosition.newBuilder().setTimestampMs(Long.MAX_VALUE),
+                        offset(2))) {
+            FetchResponse closed = open(0, start);
+            assertThat(StatusTranslator.fromStatus(closed.getClosed()).map(LogFailure::error))
+                    .as("%s: %s", start, closed)
+                    .contains(LogError.LEADER_UNKNOWN);
+            assertThat(closed.hasNext()).isFalse();
+            assertThatThrownBy(() -> read(0, start)).hasMessageContaining("confirm its leader");
+            assertThat(open(1, start).hasOpened()).isTrue();
+        }
+    }
+
+    @Test
+    void aDeposedLeaderServesTheRecordsThatItHas() {
+        start(0, 1, 2);
+        depose(0);
+
+        for (StartPosition.Builder start :
+                List.of(
+                        StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST),
+                        StartPosition.newBuilder().setTimestampMs(0),
+                        offset(0))) {
+            assertThat(open(0, start).hasOpened()).isTrue();
+            assertThat(read(0, start).getRecordsCount()).isEqualTo(1);
+        }
     }
 
     @Test
@@ -160,6 +208,53 @@ final class DeposedLeaderScenarioTest {
                                                 .setAllowStale(allowStale)
                                                 .build()))
                 .getResults(0);
+    }
+
+    private static StartPosition.Builder offset(long offset) {
+        return StartPosition.newBuilder().setPosition(Position.newBuilder().setOffset(offset));
+    }
+
+    private ReadResponse read(int broker, StartPosition.Builder start) {
+        return answer(
+                stub(broker)
+                        .read(
+                                ReadRequest.newBuilder()
+                                        .setTopic(SimCluster.TOPIC)
+                                        .setStart(start)
+                                        .build()));
+    }
+
+    /** Returns the first response to a new slot. */
+    private FetchResponse open(int broker, StartPosition.Builder start) {
+        FirstResponse<FetchResponse> responses = new FirstResponse<>();
+        LogServiceGrpc.newStub(cluster.clients().channelTo(broker))
+                .fetch(responses)
+                .onNext(
+                        FetchRequest.newBuilder()
+                                .setSlot(1)
+                                .setOpen(
+                                        FetchOpen.newBuilder()
+                                                .setTopic(SimCluster.TOPIC)
+                                                .setStart(start))
+                                .build());
+        return answer(responses.first);
+    }
+
+    private static final class FirstResponse<R> implements StreamObserver<R> {
+        final SettableFuture<R> first = SettableFuture.create();
+
+        @Override
+        public void onNext(R response) {
+            first.set(response);
+        }
+
+        @Override
+        public void onError(Throwable thrown) {
+            first.setException(thrown);
+        }
+
+        @Override
+        public void onCompleted() {}
     }
 
     private LogServiceGrpc.LogServiceFutureStub stub(int broker) {
