@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.gateway;
 
+import static io.taffrail.gateway.Requests.LATEST;
+import static io.taffrail.gateway.Requests.batch;
+import static io.taffrail.gateway.Requests.createTopics;
+import static io.taffrail.gateway.Requests.done;
+import static io.taffrail.gateway.Requests.error;
+import static io.taffrail.gateway.Requests.fetch;
+import static io.taffrail.gateway.Requests.offset;
+import static io.taffrail.gateway.Requests.produce;
+import static io.taffrail.gateway.Requests.record;
+import static io.taffrail.gateway.Requests.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -34,6 +44,7 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -124,6 +135,58 @@ class GatewayFaultsIT {
     private int brokersAt(int gateway) throws IOException {
         try (Wire wire = new Wire(addresses.get(gateway))) {
             return wire.call(ApiKeys.METADATA, 12, Map.of()).get("brokers").size();
+        }
+    }
+
+    /** With a high watermark at its own offset, {@code kcat -e} would end and report success. */
+    @Test
+    void aLeaderThatNobodyConfirmsServesRecordsButNoEnd() throws Exception {
+        HostPort address = addresses.get(0);
+        try (ClusterProcesses cluster = ClusterProcesses.start(folder, ClusterOptions.combined(3));
+                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
+            HostPort last = cluster.node(0).api();
+            gateways.put(
+                    0,
+                    GatewayProcess.startAt(
+                            address, new Taffrail(folder, last), "--bootstrap", last));
+            int partition;
+            try (Wire wire = new Wire(address)) {
+                done(wire.call(ApiKeys.CREATE_TOPICS, 7, createTopics(topic(TOPIC, 3, 3))));
+                partition =
+                        client.admin().describeTopic(TOPIC).get().partitions().stream()
+                                .map(each -> each.leaderId().orElseThrow())
+                                .toList()
+                                .indexOf(0);
+                done(
+                        wire.call(
+                                ApiKeys.PRODUCE,
+                                9,
+                                produce(TOPIC, partition, -1, batch(record("k", "v")))));
+                JsonNode atEnd =
+                        done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000)));
+                assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(1);
+            }
+            cluster.node(1).kill();
+            cluster.node(2).kill();
+
+            try (Wire wire = new Wire(address)) {
+                Deadline.await(
+                        "the last controller's proof of a majority has expired",
+                        () -> offset(wire, TOPIC, partition, LATEST) < 0);
+                JsonNode records =
+                        done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 0, 1000)));
+                assertThat(records.findValuesAsText("value")).containsExactly("v");
+                Deadline.await(
+                        "the consumer is told to find the leader",
+                        () -> {
+                            JsonNode atEnd =
+                                    wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
+                            assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(-1);
+                            assertThat(atEnd.findValue("last_stable_offset").asLong())
+                                    .isEqualTo(-1);
+                            return error(atEnd) == Errors.NOT_LEADER_OR_FOLLOWER;
+                        });
+            }
         }
     }
 

@@ -58,6 +58,7 @@ public final class ReadSlot {
     boolean wanted;
     boolean recentlyWanted;
     boolean isOpen; // the broker has answered under this number
+    boolean isConfirmed; // its leader has proved that it still leads (P30)
     Opened opened; // null until the broker has answered
     LogFailure failure; // null unless it has ended
 
@@ -72,6 +73,7 @@ public final class ReadSlot {
         received = Position.newBuilder().setOffset(offset).build();
         opened = null;
         failure = null;
+        isConfirmed = false;
         visibleEnd = -1;
         stableOffset = -1;
         highWatermark = -1;
@@ -112,7 +114,12 @@ public final class ReadSlot {
 
     /** Returns whether it has records, has failed, or is at the end of the log. */
     public boolean isSettled() {
-        return !chunks.isEmpty() || failure != null || (opened != null && !isBehind());
+        return !chunks.isEmpty() || failure != null || (isConfirmed && !isBehind());
+    }
+
+    /** Returns whether it has reached an end that may be a deposed leader's. */
+    boolean needsConfirmation() {
+        return !isConfirmed && failure == null && opened != null && !isBehind();
     }
 
     public Optional<Gap> gap() {
@@ -153,12 +160,17 @@ public final class ReadSlot {
 
     /** Returns the end for {@code read_committed}, or -1 if that is not known yet. */
     public long stableOffset() {
-        return stableOffset;
+        return hidesEnds() ? -1 : stableOffset;
     }
 
     /** Returns the end for {@code read_uncommitted}, or -1 if that is not known yet. */
     public long highWatermark() {
-        return highWatermark;
+        return hidesEnds() ? -1 : highWatermark;
+    }
+
+    /** Clients take an end at their own offset for the proof that they have read all records. */
+    private boolean hidesEnds() {
+        return !isConfirmed && wish.offset() >= visibleEnd;
     }
 
     /** Returns the first offset of the log, or -1 if that is not known yet. */

@@ -14,6 +14,7 @@ import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
+import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
@@ -50,7 +51,10 @@ public final class Reads implements AutoCloseable {
     private static final int SLOT_BYTES = 512;
 
     /** Time for which a leader that hangs delays the records of the others. */
-    private static final Duration CONFIRMATION = Duration.ofSeconds(2);
+    private static final Duration TIME_TO_REFRESH = Duration.ofSeconds(2);
+
+    /** Longer than a leader tries to reach its replicas and a controller. */
+    private static final Duration TIME_TO_CONFIRM = Duration.ofSeconds(10);
 
     private static final List<Compression> WITHOUT_ZSTD =
             List.of(
@@ -88,6 +92,7 @@ public final class Reads implements AutoCloseable {
     private List<ReadSlot> wanted = List.of();
     private Runnable onChange = () -> {};
     private int lastNumber;
+    private boolean isConfirming;
     private boolean
             metDamage; // from then on the broker verifies too, and so has the damage repaired
 
@@ -202,16 +207,64 @@ public final class Reads implements AutoCloseable {
      * Asks the leaders for the ends of the slots that were open before this request. Their last
      * responses may be older than a write that was acknowledged. Never fails.
      */
-    public CompletableFuture<?> confirmEnds() {
+    public CompletableFuture<?> refreshEnds() {
         List<ReadSlot> asked = wanted.stream().filter(slot -> slot.opened != null).toList();
         if (asked.isEmpty()) {
             return completedFuture(null);
         }
+        // Records must not depend on other brokers (P30).
+        return listEnds(asked, /* allowStale= */ true, TIME_TO_REFRESH)
+                .handle(
+                        (response, thrown) -> {
+                            for (int i = 0; thrown == null && i < asked.size(); i++) {
+                                refresh(asked.get(i), response.getResults(i));
+                            }
+                            return null;
+                        });
+    }
+
+    /**
+     * Lets the leaders of the slots that have first reached the end prove that they still lead
+     * (P30). A slot fails without that proof.
+     */
+    private void confirmLeaders() {
+        List<ReadSlot> asked = wanted.stream().filter(ReadSlot::needsConfirmation).toList();
+        if (isConfirming || asked.isEmpty()) {
+            return;
+        }
+        isConfirming = true;
+        var unused =
+                listEnds(asked, /* allowStale= */ false, TIME_TO_CONFIRM)
+                        .whenComplete(
+                                (response, thrown) -> {
+                                    isConfirming = false;
+                                    for (int i = 0; i < asked.size(); i++) {
+                                        confirm(
+                                                asked.get(i),
+                                                thrown == null
+                                                        ? Optional.of(response.getResults(i))
+                                                        : Optional.empty());
+                                    }
+                                    onChange.run();
+                                });
+    }
+
+    private void confirm(ReadSlot slot, Optional<OffsetResult> found) {
+        if (found.filter(result -> !result.hasError()).isPresent()) {
+            slot.isConfirmed = slot.opened != null;
+            refresh(slot, found.get());
+        } else if (slot.needsConfirmation()) {
+            onSlotEnd(slot, LogFailure.of(LogError.LEADER_UNKNOWN, "the leader is not confirmed"));
+        }
+    }
+
+    private CompletableFuture<ListOffsetsResponse> listEnds(
+            List<ReadSlot> slots, boolean allowStale, Duration timeout) {
         ListOffsetsRequest.Builder request =
                 ListOffsetsRequest.newBuilder()
-                        .setIsolation(asked.get(0).wish.isolation)
-                        .setAllowStale(true); // a fetch must not depend on other brokers (P30)
-        for (ReadSlot slot : asked) {
+                        .setIsolation(slots.get(0).wish.isolation)
+                        .setAllowStale(allowStale);
+        for (ReadSlot slot : slots) {
             request.addQueries(
                     OffsetQuery.newBuilder()
                             .setTopic(slot.wish.partition.topic())
@@ -220,17 +273,10 @@ public final class Reads implements AutoCloseable {
                             .setIncludeLogStart(true));
         }
         return caller.callBesideRecords(
-                        LogServiceGrpc.getListOffsetsMethod(), request.build(), CONFIRMATION)
-                .handle(
-                        (response, thrown) -> {
-                            for (int i = 0; thrown == null && i < asked.size(); i++) {
-                                confirm(asked.get(i), response.getResults(i));
-                            }
-                            return null;
-                        });
+                LogServiceGrpc.getListOffsetsMethod(), request.build(), timeout);
     }
 
-    private void confirm(ReadSlot slot, OffsetResult found) {
+    private void refresh(ReadSlot slot, OffsetResult found) {
         if (slot.opened == null || byPartition.get(slot.wish.partition) != slot) {
             return;
         }
@@ -243,9 +289,10 @@ public final class Reads implements AutoCloseable {
         }
     }
 
-    /** Asks for more records for the request in progress. */
+    /** Asks for more records for the request in progress, or for the proof that there are none. */
     public void readOn() {
         credit.grant(wanted, /* requestWaits= */ true);
+        confirmLeaders();
     }
 
     /**

@@ -58,7 +58,7 @@ final class FetchHandler {
     private final CompletableFuture<FetchResponseData> answer = new CompletableFuture<>();
     private List<ReadSlot> slots = List.of();
     private Future<?> timer; // null until the request waits
-    private boolean endsAreConfirmed;
+    private boolean endsAreFresh;
     private boolean waitIsOver;
     private boolean checkIsDue;
     private long sentBytes;
@@ -103,10 +103,10 @@ final class FetchHandler {
                                 Math.min(request.maxWaitMs(), LONGEST_WAIT_MS),
                                 TimeUnit.MILLISECONDS);
         var unused =
-                reads.confirmEnds()
+                reads.refreshEnds()
                         .thenRun(
                                 () -> {
-                                    endsAreConfirmed = true;
+                                    endsAreFresh = true;
                                     check();
                                 });
         check();
@@ -133,7 +133,7 @@ final class FetchHandler {
             return;
         }
         reads.readOn();
-        if (!endsAreConfirmed) {
+        if (!endsAreFresh) {
             return;
         }
         long bytes = slots.stream().mapToLong(ReadSlot::bufferedBytes).sum();
