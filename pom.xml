@@ -104,6 +104,8 @@
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version> <!-- the newest for Maven 3.8 -->
     <spotless-maven-plugin.version>3.10.4</spotless-maven-plugin.version>
 
+    <!-- -Dbuilt keeps the console's classes, the shaded jar and the archive. Their plugins would make them in each build. -->
+    <built>false</built>
     <!-- Empty here; a profile or the command line adds to it. -->
     <test.jvm.args></test.jvm.args>
     <!-- Tests that live for seconds end before the second compiler's work would pay: up to 30 % of their time. -->

@@ -58,6 +58,17 @@ maven_until() {
   return $code
 }
 
+# Prints "MODULE CLASS" for the test classes that match the pattern $1, or that include tests named *Tests which do.
+classes_matching() {
+  local parts
+  parts=$(files_matching "$1" --include='*Tests.java' | sed 's#.*/\(.*\)\.java#|(implements|extends|,) \1#' | tr -d '\n')
+  files_matching "$1$parts" --include='*Test.java' --include='*IT.java' | sed 's#^\./##; s#/src/test/.*/\(.*\)\.java# \1#' | sort
+}
+
+files_matching() {
+  grep -r -l -E "${@:2}" --exclude-dir=target --exclude-dir=node_modules --exclude-dir='.?*' -e "$1" . || true
+}
+
 # Applies the actions of find to the reports whose names match $1.
 reports() {
   find . -maxdepth 5 -path '*/target/surefire-reports/*' -name "$@"

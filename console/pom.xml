@@ -12,6 +12,10 @@
   <name>Taffrail: console</name>
   <description>Web console: a client of a cluster that serves pages</description>
 
+  <properties>
+    <maven.main.skip>${built}</maven.main.skip> <!-- jte rewrites its sources in each build -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>

@@ -64,6 +64,7 @@
               <goal>single</goal>
             </goals>
             <configuration>
+              <skipAssembly>${built}</skipAssembly>
               <descriptors>
                 <descriptor>src/main/package.xml</descriptor>
               </descriptors>

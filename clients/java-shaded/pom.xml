@@ -13,6 +13,10 @@
   <name>Taffrail: client-shaded</name>
   <description>Java client with private copies of gRPC, protobuf and Netty, for applications that use other versions</description>
 
+  <properties>
+    <jar.phase>package</jar.phase>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
@@ -41,6 +45,12 @@
         <configuration>
           <forceCreation>true</forceCreation> <!-- else the classes of the last build stay in the jar -->
         </configuration>
+        <executions>
+          <execution>
+            <id>default-jar</id>
+            <phase>${jar.phase}</phase>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -48,6 +58,7 @@
         <version>${maven-shade-plugin.version}</version>
         <executions>
           <execution>
+            <phase>${jar.phase}</phase>
             <goals>
               <goal>shade</goal>
             </goals>
@@ -130,4 +141,20 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Keeps the jar of the last build. -->
+      <id>built</id>
+      <activation>
+        <property>
+          <name>built</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <jar.phase>none</jar.phase>
+      </properties>
+    </profile>
+  </profiles>
 </project>

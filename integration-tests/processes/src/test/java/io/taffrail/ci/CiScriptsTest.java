@@ -102,6 +102,34 @@ class CiScriptsTest {
     }
 
     @Test
+    void theRunNamesTheClassesOfASuiteAndBuildsOnlyOnce() throws IOException {
+        write("module/src/test/java/OneIT.java", "@Tag(\"faults\")");
+        write("module/src/test/java/SomeTests.java", "    @Tag(\"faults\")");
+        write("other/src/test/java/TwoIT.java", "class TwoIT implements SomeTests");
+        write("other/src/test/java/ThreeIT.java", "@Tag(\"tier\")");
+
+        run(".ci/run faults tier", "passes OneIT").requireDone();
+
+        assertThat(calls().get(0)).endsWith(" -Dtest=OneIT,TwoIT").doesNotContain("-Dbuilt");
+        assertThat(calls().get(1)).endsWith(" -Dtest=ThreeIT").contains("-Dbuilt");
+    }
+
+    /** The scripts would not find the tests that inherit such a tag. */
+    @Test
+    void onlyClassesThatRunHaveTags() throws IOException {
+        String script =
+                """
+                source .ci/maven.sh
+                files_matching '^ *@Tag\\(' --include='*.java' | while read -r file; do
+                  [[ $file == *Tests.java ]] || { [[ $file == *Test.java || $file == *IT.java ]] && ! grep -q '^[a-z ]*abstract class' "$file"; } || echo "$file"
+                done
+                """;
+
+        assertThat(Command.of("bash", "-c", script).in(Path.of("../..")).run().requireDone())
+                .isBlank();
+    }
+
+    @Test
     void theRunFailsWithoutTests() throws IOException {
         assertThat(run(".ci/run fault", "passes OneIT").exitCode()).isEqualTo(2);
         assertThat(run(".ci/run faults", "true").exitCode()).isEqualTo(1);
