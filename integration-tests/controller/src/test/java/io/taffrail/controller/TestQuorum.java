@@ -244,18 +244,23 @@ final class TestQuorum implements AutoCloseable {
     }
 
     /**
-     * Waits until all running controllers have applied what the active one has applied now, and
-     * checks that their metadata is equal.
+     * Waits until each running controller has applied as much as the active one, and checks that
+     * their metadata is equal then. The active one may still be adding its own first commands.
      */
     void awaitEqual() throws InterruptedException {
-        MetadataImage target = node(awaitActive()).node.image();
+        Running active = activeNode();
         for (Running each : all()) {
             await(
-                    () -> each.node.image().version().index() >= target.version().index(),
-                    "all controllers have applied that");
-            assertThat(each.node.image().at(target.version()))
-                    .as("but for how far the log has come")
-                    .isEqualTo(target);
+                    () -> {
+                        MetadataImage target = active.node.image();
+                        MetadataImage own = each.node.image();
+                        if (!own.version().equals(target.version())) {
+                            return false;
+                        }
+                        assertThat(own).isEqualTo(target);
+                        return true;
+                    },
+                    "all controllers have applied as much as the active one");
         }
     }
 
