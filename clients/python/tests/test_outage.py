@@ -1,10 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the rate of the messages about outages and dropped records."""
+"""Tests the messages about outages and dropped records."""
 
 import math
+import socket
 import unittest
 
+import grpc
+
 from taffrail import TaffrailError
+from taffrail._errors import from_call
 from taffrail._outage import Drops, Outage
 
 ERROR = TaffrailError("refused", "UNAVAILABLE")
@@ -21,6 +25,16 @@ class OutageTest(unittest.TestCase):
             outage.recovered()
         self.assertEqual([102, 162], [at for at, line in lines if "cannot reach" in line])
         self.assertEqual([199], [at for at, line in lines if "reachable again" in line])
+
+    def test_a_silent_stream_is_not_blamed_on_the_application(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            address = f"127.0.0.1:{silent.getsockname()[1]}"
+            with grpc.insecure_channel(address) as channel:
+                call = channel.unary_stream("/silent/Stream")(b"")
+                call.cancel()
+                error = from_call(call, address)
+        self.assertIn("the broker was silent", str(error))
+        self.assertNotIn("application", str(error))
 
     def test_the_counts_of_dropped_records_add_up(self) -> None:
         drops, lines = Drops(), []

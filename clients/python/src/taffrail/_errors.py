@@ -124,6 +124,8 @@ def from_call(failure: grpc.RpcError, address: str) -> TaffrailError:
     message = f"{address}: {failure.details()}"
     if "Failed to create security handshaker" in message:
         message += "; check that the TLS options are valid PEM, and the key fits the certificate"
+    elif "Locally cancelled" in message:  # gRPC blames the application
+        message = f"{address}: this client gave up the call, usually because the broker was silent"
     elif "RST_STREAM" in message:
         message += "; a proxy may limit the size or the duration of calls"
     return TaffrailError(message, failure.code().name)

@@ -19,6 +19,8 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
@@ -69,6 +71,10 @@ public record Failure(
 
     /** Pattern of the list of Netty's handlers that gRPC adds when a handshake breaks. */
     private static final String PIPELINE = "\\s*Channel Pipeline: \\[.*]";
+
+    /** gRPC's message about a call whose deadline has expired, with the seconds. */
+    private static final Pattern EXPIRED =
+            Pattern.compile("CallOptions deadline exceeded after (\\d+\\.\\d)");
 
     private Failure(
             Status.Code code,
@@ -208,6 +214,12 @@ public record Failure(
             return "the server does not know the method "
                     + status.getDescription().substring(NO_METHOD.length())
                     + ": it is older than this client, or this is not the port of a node's API";
+        }
+        Matcher expired = EXPIRED.matcher(String.valueOf(status.getDescription()));
+        if (expired.lookingAt()) {
+            return "no answer came within "
+                    + expired.group(1)
+                    + " s: the broker is busy, hangs or waits for other nodes. See 'taffrail cluster health'";
         }
         StringBuilder text = new StringBuilder();
         text.append(

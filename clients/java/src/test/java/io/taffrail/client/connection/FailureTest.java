@@ -20,4 +20,16 @@ class FailureTest {
         assertThat(Failure.of(status, null, new HostPort("broker", 9650)).message())
                 .isEqualTo("io exception: Connection reset");
     }
+
+    @Test
+    void anExpiredDeadlineIsExplained() {
+        Status status =
+                Status.DEADLINE_EXCEEDED.withDescription(
+                        "CallOptions deadline exceeded after 9.833907768s. Name resolution delay"
+                                + " 0.000000000 seconds. [remote_addr=/127.0.0.1:9650]");
+
+        assertThat(Failure.of(status, null, new HostPort("broker", 9650)).message())
+                .startsWith("no answer came within 9.8 s")
+                .doesNotContain("CallOptions");
+    }
 }
