@@ -3,6 +3,7 @@ package io.taffrail.broker.fetch;
 
 import static io.taffrail.broker.fetch.RequestFields.requireNotNegative;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.model.RefusedException;
@@ -50,9 +51,7 @@ sealed interface StartPoint {
                     new AtOffset(
                             requireNotNegative(
                                     "start.position.offset", start.getPosition().getOffset()),
-                            start.getPosition().hasLeaderEpoch()
-                                    ? OptionalInt.of(start.getPosition().getLeaderEpoch())
-                                    : OptionalInt.empty());
+                            PositionTranslator.toModel(start.getPosition()).leaderEpoch());
             case TIMESTAMP_MS -> new AtTime(start.getTimestampMs());
             case ANCHOR -> of("start.anchor", start.getAnchor());
             case LAST_RECORDS ->

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
@@ -34,7 +35,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -162,9 +162,7 @@ public final class GroupCalls {
         return new GroupProgress(
                 ref(position),
                 position.getPosition().getOffset(),
-                position.getPosition().hasLeaderEpoch()
-                        ? OptionalInt.of(position.getPosition().getLeaderEpoch())
-                        : OptionalInt.empty(),
+                PositionTranslator.toModel(position.getPosition()).leaderEpoch(),
                 position.getMetadata(),
                 partition.getMemberId(),
                 partition.hasLagRecords()

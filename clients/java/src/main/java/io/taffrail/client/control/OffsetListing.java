@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ListOffsetsRequest;
@@ -141,8 +142,8 @@ final class OffsetListing {
         boolean isThere = result.hasPosition() && error.isEmpty();
         return new ListedOffset(
                 isThere ? OptionalLong.of(result.getPosition().getOffset()) : OptionalLong.empty(),
-                isThere && result.getPosition().hasLeaderEpoch()
-                        ? OptionalInt.of(result.getPosition().getLeaderEpoch())
+                isThere
+                        ? PositionTranslator.toModel(result.getPosition()).leaderEpoch()
                         : OptionalInt.empty(),
                 result.hasTimestampMs()
                         ? OptionalLong.of(result.getTimestampMs())

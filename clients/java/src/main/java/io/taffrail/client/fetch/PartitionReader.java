@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
+import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.StartPosition;
@@ -336,10 +337,7 @@ final class PartitionReader {
 
     private static Position toPosition(io.taffrail.api.v1.Position told) {
         return new Position(
-                OptionalLong.of(told.getOffset()),
-                told.hasLeaderEpoch()
-                        ? OptionalInt.of(told.getLeaderEpoch())
-                        : OptionalInt.empty());
+                OptionalLong.of(told.getOffset()), PositionTranslator.toModel(told).leaderEpoch());
     }
 
     /**
