@@ -18,6 +18,7 @@ public final class ClusterNode implements AutoCloseable {
     private final HostPort api;
     private final List<Relay> relays;
     private boolean paused;
+    private volatile boolean awaited;
 
     ClusterNode(int id, NodeProcess process, HostPort api, List<Relay> relays) {
         this.id = id;
@@ -61,7 +62,17 @@ public final class ClusterNode implements AutoCloseable {
 
     /** Waits until the node reports that it is ready. */
     public void awaitReady() throws IOException {
-        process.awaitReady();
+        awaited = true;
+        try {
+            process.awaitReady();
+        } finally {
+            awaited = false;
+        }
+    }
+
+    /** Returns whether a test is waiting until the node is ready. For any thread. */
+    public boolean isStarting() {
+        return awaited;
     }
 
     /** Starts the node and waits until it is ready. */

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 
 /**
  * Idempotent producers and readers of one topic, with a history of what they sent and read. It
@@ -37,6 +38,7 @@ final class Workload implements AutoCloseable {
 
     private static final int PRODUCERS = 3;
     private static final Duration MANY = Duration.ofMillis(4);
+    private static final Duration FEW = Duration.ofMillis(100);
     private static final Duration TO_GO_ON = Duration.ofSeconds(60);
     private static final Duration TO_ARRIVE = Duration.ofSeconds(60);
 
@@ -54,7 +56,7 @@ final class Workload implements AutoCloseable {
     private Workload(
             IntFunction<Path> data,
             NewTopic newTopic,
-            Duration interval,
+            Supplier<Duration> interval,
             ClientSettings settings,
             ProducerSettings producers) {
         this.data = data;
@@ -85,7 +87,7 @@ final class Workload implements AutoCloseable {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
-                interval,
+                pace(cluster, interval),
                 ClientSettings.of(cluster.bootstrap()),
                 ProducerSettings.defaults());
     }
@@ -95,7 +97,7 @@ final class Workload implements AutoCloseable {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
-                MANY,
+                pace(cluster, MANY),
                 ClientSettings.of(cluster.bootstrap()).withCredentials(credentials),
                 ProducerSettings.defaults());
     }
@@ -105,11 +107,19 @@ final class Workload implements AutoCloseable {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
-                MANY,
+                pace(cluster, MANY),
                 ClientSettings.of(cluster.bootstrap())
                         .withConnectTimeout(patience)
                         .withRequestTimeout(patience),
                 ProducerSettings.defaults().withDeliveryTimeout(patience));
+    }
+
+    /**
+     * Returns the time between two records. It is longer while a node starts, which would otherwise
+     * get only a small part of two processors.
+     */
+    private static Supplier<Duration> pace(ClusterProcesses cluster, Duration usual) {
+        return () -> cluster.nodes().stream().anyMatch(ClusterNode::isStarting) ? FEW : usual;
     }
 
     /** Starts a consumer group, in which one member stays and one leaves and joins often. */
@@ -255,7 +265,6 @@ final class Workload implements AutoCloseable {
 
     /** Starts a light load with the given credentials. */
     static Workload begin(ClientSettings settings, IntFunction<Path> data, NewTopic topic) {
-        return new Workload(
-                data, topic, Duration.ofMillis(100), settings, ProducerSettings.defaults());
+        return new Workload(data, topic, () -> FEW, settings, ProducerSettings.defaults());
     }
 }

@@ -133,7 +133,7 @@ class RestartedNodeIT {
 
     private NumberedLoad load(TaffrailClient client, String name) {
         return new NumberedLoad(
-                client.newProducer(), TOPIC, PARTITIONS, name, history, Duration.ofMillis(1));
+                client.newProducer(), TOPIC, PARTITIONS, name, history, () -> Duration.ofMillis(1));
     }
 
     private SteadyReader reader(TaffrailClient client, String name, long lifeRecords) {

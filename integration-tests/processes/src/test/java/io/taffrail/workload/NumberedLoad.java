@@ -13,6 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 
 /**
  * Producer that sends numbered values to the partitions of a topic in turn until it is closed, and
@@ -27,7 +28,7 @@ public final class NumberedLoad implements AutoCloseable {
     private final int partitions;
     private final String name;
     private final History history;
-    private final long intervalNanos;
+    private final Supplier<Duration> interval;
     private final AtomicIntegerArray lastAcknowledged;
     private final Semaphore permits = new Semaphore(MOST_UNANSWERED);
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
@@ -42,7 +43,7 @@ public final class NumberedLoad implements AutoCloseable {
      */
     public NumberedLoad(
             TaffrailClient client, String topic, int partitions, String name, History history) {
-        this(client.newProducer(), topic, partitions, name, history, Duration.ZERO);
+        this(client.newProducer(), topic, partitions, name, history, () -> Duration.ZERO);
     }
 
     /**
@@ -58,13 +59,13 @@ public final class NumberedLoad implements AutoCloseable {
             int partitions,
             String name,
             History history,
-            Duration interval) {
+            Supplier<Duration> interval) {
         this.producer = producer;
         this.topic = topic;
         this.partitions = partitions;
         this.name = name;
         this.history = history;
-        this.intervalNanos = interval.toNanos();
+        this.interval = interval;
         this.lastAcknowledged = new AtomicIntegerArray(partitions);
         for (int partition = 0; partition < partitions; partition++) {
             lastAcknowledged.set(partition, -1);
@@ -77,7 +78,7 @@ public final class NumberedLoad implements AutoCloseable {
             permits.acquireUninterruptibly();
             send(number);
             next = number + 1;
-            LockSupport.parkNanos(intervalNanos);
+            LockSupport.parkNanos(interval.get().toNanos());
         }
     }
 
