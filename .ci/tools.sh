@@ -79,6 +79,7 @@ install_tools() {
       ;;
     soak)
       install_tools clients
+      install_tools tier
       install_package curl curl
       install_package jq jq
       install_package kcat kcat

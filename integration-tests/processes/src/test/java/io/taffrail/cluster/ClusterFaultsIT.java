@@ -22,6 +22,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ClusterFaultsIT {
     private static final int PARTITIONS = 3;
 
+    /** Faults that start three nodes, one after the other. */
+    private static final List<String> LONG = List.of("ROLLING_RESTART", "CONTROLLERS_REPLACED");
+
     @TempDir private static Path folder;
     private static FaultyCluster cluster;
     private static int victims;
@@ -39,15 +42,31 @@ class ClusterFaultsIT {
         }
     }
 
-    static List<Fault> faults() {
+    static List<Fault> shortFaults() {
+        return faults(false);
+    }
+
+    static List<Fault> longFaults() {
+        return faults(true);
+    }
+
+    private static List<Fault> faults(boolean isLong) {
         String only = System.getProperty("fault", "");
         return cluster.faults(0).stream()
                 .filter(fault -> only.isEmpty() || only.equals(fault.toString()))
+                .filter(fault -> LONG.contains(fault.toString()) == isLong)
                 .toList();
     }
 
-    @ParameterizedTest
-    @MethodSource("faults")
+    @Tag("soak")
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("longFaults")
+    void losesNothingInALongFault(Fault fault) throws Exception {
+        losesNothingAndGoesOn(fault);
+    }
+
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("shortFaults")
     void losesNothingAndGoesOn(Fault fault) throws Exception {
         NewTopic topic =
                 FaultyCluster.topic(

@@ -44,6 +44,7 @@ class RollingUpgradeIT {
         released = ReleasedBuild.of(release).java();
     }
 
+    @Tag("soak")
     @Test
     void anUpgradeAndTheWayBackLoseRepeatAndReorderNothing() throws Exception {
         ClusterOptions options = ClusterOptions.combined(NODES);

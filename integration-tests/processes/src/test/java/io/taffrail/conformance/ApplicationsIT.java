@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Installs the example applications from a read-only distribution, and runs them through faults.
  */
-@Tag("clients")
+@Tag("soak")
 @Timeout(900)
 class ApplicationsIT {
     private static final List<Application> APPLICATIONS =

@@ -193,6 +193,7 @@ class ConformanceIT {
         }
     }
 
+    @Tag("soak")
     @Test
     void workersOfAllLanguagesFinishTheirJobsThroughFaults() throws Exception {
         runJobs(5_000, 6);

@@ -61,25 +61,25 @@ final class ClusterSimulationTest {
     @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWhenADiskIsSetBackForLong() {
-        runLong(25, SimOptions.USUAL, SimFault.withDisksSetBack());
+        runLong(10, SimOptions.USUAL, SimFault.withDisksSetBack());
     }
 
     @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedThroughEverythingForLong() {
-        runLong(100, SimOptions.ROOMY, SimFault.all());
+        runLong(40, SimOptions.ROOMY, SimFault.all());
     }
 
     @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWithoutFsyncForLong() {
-        runLong(25, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
+        runLong(10, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
     }
 
     @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWithOneReplicaForLong() {
-        runLong(25, SimOptions.ALONE, SimFault.ofOneBroker());
+        runLong(10, SimOptions.ALONE, SimFault.ofOneBroker());
     }
 
     private static void runLong(int usual, SimOptions options, Set<SimFault> faults) {

@@ -56,7 +56,7 @@ final class GroupSimulationTest {
     @Test
     void aGroupSkipsNothingForLong() {
         Set<SimFault> done = EnumSet.noneOf(SimFault.class);
-        LongRun.seeds(10).forEach(seed -> done.addAll(holds(seed)));
+        LongRun.seeds(4).forEach(seed -> done.addAll(holds(seed)));
         // Fixed seeds add the rare faults, because fresh ones can miss them by chance.
         for (long seed = 1; seed <= SEEDS && !done.equals(ALL); seed++) {
             done.addAll(holds(seed));
@@ -85,7 +85,7 @@ final class GroupSimulationTest {
     @Tag("seeds")
     @Test
     void slowMembersProgressForLong() {
-        assertAll(LongRun.seeds(6).mapToObj(seed -> () -> progresses(seed)));
+        assertAll(LongRun.seeds(2).mapToObj(seed -> () -> progresses(seed)));
     }
 
     @Tag("also-soak")

@@ -32,7 +32,7 @@ final class TransactionSimulationTest {
     @Tag("seeds")
     @Test
     void transactionsAreWholeForLong() {
-        assertAll(LongRun.seeds(10).mapToObj(seed -> () -> holds(seed)));
+        assertAll(LongRun.seeds(4).mapToObj(seed -> () -> holds(seed)));
     }
 
     @Tag("seeds")

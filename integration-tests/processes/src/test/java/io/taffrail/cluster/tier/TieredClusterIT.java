@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Acceptance test of tiered storage: three nodes with small disks, and SeaweedFS. Needs root. */
-@Tag("tier")
+@Tag("soak")
 @Timeout(400)
 class TieredClusterIT {
     private static final String TOPIC = "orders";
