@@ -64,7 +64,6 @@ install_tools() {
     tier) install_conda_package weed "seaweedfs=$(sed -n 's|.*<seaweedfs.version>\([^<]*\)<.*|\1|p' pom.xml)" ;;
     clients)
       install_languages
-      install_package pg_ctlcluster postgresql
       unpack_package nginx nginx
       install_package git git
       ;;
@@ -80,6 +79,7 @@ install_tools() {
     soak)
       install_tools clients
       install_tools tier
+      install_package pg_ctlcluster postgresql
       install_package curl curl
       install_package jq jq
       install_package kcat kcat
