@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.client.admin.NewTopic;
@@ -22,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ClusterFaultsIT {
     private static final int PARTITIONS = 3;
 
-    /** Faults that start three nodes, one after the other. */
+    /** Faults that start three nodes in turn. They run only with {@code -Dsuite=soak}. */
     private static final List<String> LONG = List.of("ROLLING_RESTART", "CONTROLLERS_REPLACED");
 
     @TempDir private static Path folder;
@@ -52,10 +53,12 @@ class ClusterFaultsIT {
 
     private static List<Fault> faults(boolean isLong) {
         String only = System.getProperty("fault", "");
-        return cluster.faults(0).stream()
-                .filter(fault -> only.isEmpty() || only.equals(fault.toString()))
-                .filter(fault -> LONG.contains(fault.toString()) == isLong)
-                .toList();
+        List<Fault> chosen =
+                cluster.faults(0).stream()
+                        .filter(fault -> only.isEmpty() || only.equals(fault.toString()))
+                        .toList();
+        assertThat(chosen).as("faults that match -Dfault=%s", only).isNotEmpty();
+        return chosen.stream().filter(fault -> LONG.contains(fault.toString()) == isLong).toList();
     }
 
     @Tag("soak")
