@@ -140,7 +140,7 @@ class GatewayFaultsIT {
 
     /** With a high watermark at its own offset, {@code kcat -e} would end and report success. */
     @Test
-    void aLeaderThatNobodyConfirmsServesRecordsButNoEnd() throws Exception {
+    void anUnconfirmedLeaderServesRecordsButNoEnd() throws Exception {
         HostPort address = addresses.get(0);
         try (ClusterProcesses cluster = ClusterProcesses.start(folder, ClusterOptions.combined(3));
                 TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
@@ -177,7 +177,7 @@ class GatewayFaultsIT {
                         done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 0, 1000)));
                 assertThat(records.findValuesAsText("value")).containsExactly("v");
                 Deadline.await(
-                        "the consumer is told to find the leader",
+                        "the gateway answers NOT_LEADER_OR_FOLLOWER",
                         () -> {
                             JsonNode atEnd =
                                     wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
