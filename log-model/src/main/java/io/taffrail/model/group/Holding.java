@@ -24,6 +24,7 @@ final class Holding {
     private Optional<GrantedPosition> committed;
     private Optional<LogPosition> gapEnd =
             Optional.empty(); // of offsets without records after next
+    private boolean wasReleased;
     private long releasedMs;
 
     private Holding(GrantedPosition start, boolean isCommitted) {
@@ -61,7 +62,13 @@ final class Holding {
 
     void release(long nowMs) {
         stage = Stage.RELEASED;
+        wasReleased = true;
         releasedMs = nowMs;
+    }
+
+    /** Returns whether a release was sent, even if a new stream has yet to repeat it. */
+    boolean wasReleased() {
+        return wasReleased;
     }
 
     long releasedMs() {

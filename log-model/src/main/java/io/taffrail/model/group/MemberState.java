@@ -89,7 +89,7 @@ public final class MemberState {
             holdings.remove(partition.partition());
             delivered.remove(partition.partition());
         }
-        return lost.filter(holding -> holding.stage() != Stage.RELEASED).isPresent();
+        return lost.filter(holding -> !holding.wasReleased()).isPresent();
     }
 
     /**

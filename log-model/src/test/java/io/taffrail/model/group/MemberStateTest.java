@@ -103,6 +103,21 @@ class MemberStateTest {
     }
 
     @Test
+    void aReleaseThatArrivedBeforeTheStreamBrokeIsNoLoss() {
+        List<GrantedPosition> both = List.of(at(1, 100), at(1, 2, 1, 7));
+        member.changed(List.of(), List.of(), both);
+        revoked(at(1, 100));
+        member.release(1);
+        revoked(at(1, 2, 1, 7));
+
+        assertThat(member.reconnect(2)).isEqualTo(both);
+        member.joined(SESSION_MS, 3);
+
+        assertThat(member.changed(both, List.of(), List.of())).containsExactly(at(1, 2, 1, 7));
+        assertThat(member.release(4)).isEmpty();
+    }
+
+    @Test
     void ignoresRecordsFromBeforeAReset() {
         assigned(at(1, 100));
         member.deliver(at(1, 110), 1);
