@@ -76,6 +76,9 @@ public record Failure(
     private static final Pattern EXPIRED =
             Pattern.compile("CallOptions deadline exceeded after (\\d+\\.\\d)");
 
+    /** gRPC's message about the calls of a channel that {@link BrokerChannels} has closed. */
+    private static final String ABANDONED = "Channel shutdownNow invoked";
+
     private Failure(
             Status.Code code,
             String message,
@@ -214,6 +217,9 @@ public record Failure(
             return "the server does not know the method "
                     + status.getDescription().substring(NO_METHOD.length())
                     + ": it is older than this client, or this is not the port of a node's API";
+        }
+        if (ABANDONED.equals(status.getDescription())) {
+            return "connecting took too long, or the client was closed";
         }
         Matcher expired = EXPIRED.matcher(String.valueOf(status.getDescription()));
         if (expired.lookingAt()) {

@@ -2,10 +2,19 @@
 package io.taffrail.client.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.grpc.ManagedChannel;
 import io.grpc.Status;
+import io.taffrail.api.transport.SocketOptions;
+import io.taffrail.api.v1.InitProducerRequest;
+import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class FailureTest {
@@ -19,6 +28,25 @@ class FailureTest {
 
         assertThat(Failure.of(status, null, new HostPort("broker", 9650)).message())
                 .isEqualTo("io exception: Connection reset");
+    }
+
+    @Test
+    void anAbandonedConnectionIsExplained() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+            HostPort address = new HostPort("127.0.0.1", silent.getLocalPort());
+            ManagedChannel channel = SocketOptions.channel(address, Optional.empty()).build();
+            var answer =
+                    LogServiceGrpc.newFutureStub(channel)
+                            .initProducer(InitProducerRequest.getDefaultInstance());
+            silent.setSoTimeout(60_000);
+            Socket accepted = silent.accept();
+            try (accepted) {
+                channel.shutdownNow();
+
+                assertThat(Failure.of(catchThrowable(answer::get).getCause(), address).message())
+                        .isEqualTo("connecting took too long, or the client was closed");
+            }
+        }
     }
 
     @Test
