@@ -21,6 +21,7 @@ import io.taffrail.api.internal.v1.DescribeControllersResponse;
 import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.internal.v1.PlanAssignmentsResponse;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
+import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
@@ -29,11 +30,8 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataVersion;
-import java.net.ConnectException;
-import java.net.NoRouteToHostException;
-import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -196,29 +194,8 @@ public final class ControllerClient implements ActiveController {
             return false;
         }
         channels.isNotActive(controller, said);
-        return (said.isPresent() || isUnreached(failure))
+        return (said.isPresent() || UnsentCalls.isUnsent(failure))
                 && deadline - clock.nanoTime() > BACK_OFF.toNanos();
-    }
-
-    /** Returns whether the request was never sent because there was no connection. */
-    static boolean isUnreached(Throwable failure) {
-        return Throwables.getCausalChain(failure).stream()
-                .anyMatch(
-                        cause ->
-                                cause instanceof ConnectException
-                                        || cause instanceof NoRouteToHostException
-                                        || cause instanceof UnknownHostException
-                                        || isNetworkUnreachable(cause));
-    }
-
-    /**
-     * Returns whether the cause is ENETUNREACH, for which Java has no exception of its own. With
-     * TCP, only connecting fails with it.
-     */
-    private static boolean isNetworkUnreachable(Throwable cause) {
-        return cause instanceof SocketException
-                && cause.getMessage() != null
-                && cause.getMessage().startsWith("Network is unreachable");
     }
 
     /**
@@ -241,7 +218,9 @@ public final class ControllerClient implements ActiveController {
                 LogFailure.of(
                         LogError.NOT_CONTROLLER,
                         "no active controller could be reached: "
-                                + Throwables.getRootCause(failure).getMessage()
+                                + Objects.toString(
+                                        Throwables.getRootCause(failure).getMessage(),
+                                        failure.getMessage())
                                 + ". Check that a majority of the controllers runs: "
                                 + channels.describe()));
     }

@@ -5,6 +5,7 @@ import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.SocketOptions;
+import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Optional;
@@ -36,6 +37,7 @@ public final class NettyChannelFactory implements ChannelFactory {
     @Override
     public ManagedChannel open(HostPort address) {
         return SocketOptions.channel(address, tls)
+                .intercept(new UnsentCalls())
                 .disableRetry() // P14: gRPC must not repeat a lost write on its own
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())

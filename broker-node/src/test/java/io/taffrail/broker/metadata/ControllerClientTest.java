@@ -18,7 +18,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.SocketException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -116,13 +115,18 @@ class ControllerClientTest {
     }
 
     @Test
-    void countsControllerWithoutRouteAsNotReached() {
-        assertThat(ControllerClient.isUnreached(failedBy("Network is unreachable: /h:1"))).isTrue();
-        assertThat(ControllerClient.isUnreached(failedBy("Connection reset"))).isFalse();
-    }
+    void asksAnotherIfTheFirstClosesANewConnection() throws Exception {
+        try (ServerSocket closing = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            var closed =
+                    timer.submit(
+                            () -> {
+                                closing.accept().close();
+                                return true;
+                            });
 
-    private static Throwable failedBy(String cause) {
-        return Status.UNAVAILABLE.withCause(new SocketException(cause)).asRuntimeException();
+            assertThat(allocate(closing.getLocalPort()).getFirstProducerId()).isEqualTo(7);
+            assertThat(closed.get()).isTrue();
+        }
     }
 
     @Test

@@ -194,6 +194,22 @@ class AdminTest {
         }
     }
 
+    /** A broker does that to send a client away (C3), and so does a proxy without a backend. */
+    @Test
+    void writesThroughAnotherBrokerIfTheFirstClosesNewConnections() throws IOException {
+        try (ServerSocket closing = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+                TaffrailClient patient =
+                        TaffrailClient.connect(
+                                "127.0.0.1:%d,127.0.0.1:%d"
+                                        .formatted(closing.getLocalPort(), server.getPort()))) {
+            new Thread(() -> answerAll(closing, "")).start();
+
+            TaffrailClient.await(patient.admin().createTopic(NewTopic.named("t")));
+
+            assertThat(fake.created).hasSize(1);
+        }
+    }
+
     /** The server may be a node's metrics port, which is next to its API port. */
     @Test
     void saysSoIfAServerDoesNotSpeakGrpc() throws IOException {

@@ -7,6 +7,7 @@ import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
 import io.taffrail.api.transport.Reconnection;
 import io.taffrail.api.transport.SocketOptions;
+import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -142,7 +143,8 @@ public final class BrokerChannels implements AutoCloseable {
                 .intercept(
                         tokens.map(ConnectionToken::new).stream().toArray(ClientInterceptor[]::new))
                 .intercept(expiry.stream().toArray(ClientInterceptor[]::new))
-                .intercept(new ClusterGuard(pin)) // runs first, so its queries have credentials
+                .intercept(new ClusterGuard(pin)) // before those, so its queries have credentials
+                .intercept(new UnsentCalls())
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .flowControlWindow(WINDOW_BYTES)
                 .directExecutor()

@@ -7,14 +7,11 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import java.net.ConnectException;
-import java.net.NoRouteToHostException;
-import java.net.SocketException;
-import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -190,26 +187,11 @@ public record Failure(
 
     private static boolean couldNotConnect(Throwable cause) {
         for (Throwable at = cause; at != null; at = at.getCause()) {
-            if (at instanceof ConnectException
-                    || at instanceof ClusterGuard.NotSent
-                    || at instanceof ConnectionToken.Missing
-                    || at instanceof UnknownHostException
-                    || at instanceof NoRouteToHostException
-                    || isNetworkUnreachable(at)) {
+            if (at instanceof ClusterGuard.NotSent || at instanceof ConnectionToken.Missing) {
                 return true;
             }
         }
-        return false;
-    }
-
-    /**
-     * Returns whether the cause is ENETUNREACH, which has no exception class of its own. With TCP,
-     * only connecting fails with it.
-     */
-    private static boolean isNetworkUnreachable(Throwable thrown) {
-        return thrown instanceof SocketException
-                && thrown.getMessage() != null
-                && thrown.getMessage().startsWith("Network is unreachable");
+        return UnsentCalls.isUnsent(cause);
     }
 
     private static String text(Status status) {
