@@ -276,6 +276,16 @@ class ConnectorsIT {
         }
     }
 
+    private static void sendAndAbort(KafkaClients cluster) throws Exception {
+        try (KafkaProducer<String, String> producer =
+                cluster.producer("transactional.id", "aborting")) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("moving", "-1", "-1")).get();
+            producer.abortTransaction();
+        }
+    }
+
     @Test
     void theGuideMigratesATopicAndAGroup() throws Exception {
         HostPort address = FreePorts.next();
@@ -348,6 +358,7 @@ class ConnectorsIT {
         try (KafkaConsumer<String, String> member =
                 gateway.clients().consumer("group.id", "moving")) {
             member.subscribe(List.of("moving"));
+            sendAndAbort(old);
             send(old, 1_100, 1_200);
             List<ConsumerRecord<String, String>> read = KafkaClients.read(member, 100);
             send(gateway.clients(), 1_200, 1_300);
