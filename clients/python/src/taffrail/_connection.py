@@ -6,7 +6,7 @@ import random
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias, TypeVar, cast
 
 import grpc
 
@@ -14,6 +14,7 @@ from taffrail import _errors
 from taffrail._credentials import Credentials
 from taffrail._errors import TaffrailError
 from taffrail._latest import Searches
+from taffrail._lent_channel import LentChannel
 from taffrail._profile import Profile
 from taffrail._settings import Settings
 from taffrail._waiting import Process, Steps, in_thread, result_of
@@ -167,7 +168,7 @@ class Connection:
                 if self._closed.is_set():
                     raise _errors.closed()
                 self._channels.add(channel)
-            yield channel
+            yield cast("grpc.Channel", LentChannel(channel))
         except (grpc.RpcError, ValueError) as failure:
             if self._closed.is_set():
                 raise _errors.closed() from None
