@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.memory;
 
+import com.google.common.primitives.Ints;
 import io.netty.util.internal.PlatformDependent;
 
 /**
@@ -107,6 +108,15 @@ public record MemoryPlan(long heapBytes, long directBytes) {
      */
     public long reducedConnectionBytes() {
         return smallerBytes() / 16;
+    }
+
+    /**
+     * Returns the limit of arenas in the pool of connections. An idle arena keeps about 20 MiB
+     * after a large request, which only its own threads can reuse. Netty would create one for each
+     * 24 MiB.
+     */
+    public int maxDirectArenas() {
+        return Math.max(1, Ints.saturatedCast(directBytes / (128 << 20)));
     }
 
     /** Returns the use of direct memory above which the limit for connections falls. */

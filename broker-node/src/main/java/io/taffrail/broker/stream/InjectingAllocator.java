@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.taffrail.broker.memory.MemoryPlan;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -36,7 +37,15 @@ public final class InjectingAllocator extends PooledByteBufAllocator {
     private final AtomicLong injections = new AtomicLong();
 
     public InjectingAllocator() {
-        super(true);
+        super(
+                true,
+                defaultNumHeapArena(),
+                Math.min(defaultNumDirectArena(), MemoryPlan.ofThisProcess().maxDirectArenas()),
+                defaultPageSize(),
+                defaultMaxOrder(),
+                defaultSmallCacheSize(),
+                defaultNormalCacheSize(),
+                defaultUseCacheForAllThreads());
     }
 
     /** Returns how many responses were sent without a copy so far. */

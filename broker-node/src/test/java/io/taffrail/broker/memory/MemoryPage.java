@@ -142,7 +142,14 @@ record MemoryPage(MemoryPlan plan) {
                                 + fraction(plan.fetchBufferBytes())
                                 + " of the direct memory",
                         size(Math.min(FetchLimits.DEFAULT.heldBytes(), plan.fetchBufferBytes())),
-                        "clients with unread responses wait");
+                        "clients with unread responses wait")
+                + row(
+                        "arenas of the pool of buffers, which keep some memory for reuse",
+                        "one for each "
+                                + size(plan.directBytes() / plan.maxDirectArenas())
+                                + " of the direct memory",
+                        String.valueOf(plan.maxDirectArenas()),
+                        "threads share them");
     }
 
     private String requests() {

@@ -136,19 +136,21 @@ class RequestGrowthIT {
         assertThat(fetch.read().getClosed().getMessage()).contains("too large");
     }
 
+    /** The connections have different threads, which must reuse each other's memory. */
     @Test
-    void storesAnAppendOfTheLargestSize() {
+    void storesAnAppendOfTheLargestSizeFromOneConnectionAfterAnother() {
         NewRecord record =
                 NewRecord.newBuilder().setValue(ByteString.copyFrom(new byte[15_000])).build();
+        AppendRequest request =
+                AppendRequest.newBuilder()
+                        .setTopic(TOPIC)
+                        .addAllRecords(Collections.nCopies(1_100, record))
+                        .build();
 
-        AppendResponse response =
-                log().append(
-                                AppendRequest.newBuilder()
-                                        .setTopic(TOPIC)
-                                        .addAllRecords(Collections.nCopies(1_100, record))
-                                        .build());
-
-        assertThat(response.getFailedCount()).isZero();
+        for (int connection = 0; connection < 8; connection++) {
+            var writer = LogServiceGrpc.newBlockingStub(node.channel(node.administrator()));
+            assertThat(writer.append(request).getFailedCount()).isZero();
+        }
     }
 
     @Test
