@@ -25,15 +25,6 @@ import java.util.concurrent.Executor;
  * the token until the connection changes or the broker refuses it. Thread-safe.
  */
 final class ConnectionToken extends CallCredentials implements ClientInterceptor {
-    /** Cause in the status of a call that never left the client, because there was no token. */
-    static final class Missing extends Exception {
-        private static final long serialVersionUID = 1;
-
-        Missing(Throwable cause) {
-            super(cause);
-        }
-    }
-
     private final TokenSource source;
     private SocketAddress local; // identifies the connection of the token
     private CompletableFuture<String> token; // null if a new one is needed
@@ -104,7 +95,7 @@ final class ConnectionToken extends CallCredentials implements ClientInterceptor
             call.fail(
                     Status.UNAVAILABLE
                             .withDescription("the token function failed")
-                            .withCause(new Missing(failure)));
+                            .withCause(failure));
             return;
         }
         Metadata headers = new Metadata();

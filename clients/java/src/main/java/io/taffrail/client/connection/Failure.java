@@ -187,7 +187,7 @@ public record Failure(
 
     private static boolean couldNotConnect(Throwable cause) {
         for (Throwable at = cause; at != null; at = at.getCause()) {
-            if (at instanceof ClusterGuard.NotSent || at instanceof ConnectionToken.Missing) {
+            if (at instanceof ClusterGuard.NotSent) {
                 return true;
             }
         }
