@@ -46,11 +46,10 @@ final class Adapter implements AutoCloseable {
         } catch (UncheckedIOException e) {
             process.destroyForcibly(); // it was killed, or wrote something else than JSON
         }
-        replies.values()
-                .forEach(
-                        reply ->
-                                reply.completeExceptionally(
-                                        new AssertionError("the adapter has ended")));
+        String end =
+                "the adapter has ended with exit code %d, see %s"
+                        .formatted(process.onExit().join().exitValue(), errors);
+        replies.values().forEach(reply -> reply.completeExceptionally(new AssertionError(end)));
     }
 
     private void receive(JsonNode line) {

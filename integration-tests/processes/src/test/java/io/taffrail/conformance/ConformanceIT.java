@@ -194,22 +194,11 @@ class ConformanceIT {
     }
 
     @Tag("soak")
-    @Test
-    void workersOfAllLanguagesFinishTheirJobsThroughFaults() throws Exception {
-        runJobs(5_000, 6);
-    }
-
-    @Tag("soak")
     @Timeout(1_800)
     @Test
     void workersOfAllLanguagesFinishManyJobsThroughManyFaults() throws Exception {
-        runJobs(100_000, 50);
-    }
-
-    private static void runJobs(int jobs, int faults) throws Exception {
-        try (QueueUnderFaults scenario =
-                new QueueUnderFaults(stage, ADAPTERS.keySet(), "jobs-" + jobs)) {
-            scenario.run(jobs, faults);
+        try (QueueUnderFaults scenario = new QueueUnderFaults(stage, ADAPTERS.keySet(), "jobs")) {
+            scenario.run(100_000, 50);
         } finally {
             stage.clear();
         }
