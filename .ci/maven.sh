@@ -36,7 +36,7 @@ trap 'exit 143' TERM HUP
 maven_until() {
   local deadline=$1 log=$2 code=0
   shift 2
-  reports '*' -delete
+  reports '*' -prune -exec rm -r {} +
   scratch=$(mktemp -d)
   chmod 755 "$scratch" # some tests run programs as another user
   set -m               # gives the job its own process group
