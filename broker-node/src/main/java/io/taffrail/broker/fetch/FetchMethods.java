@@ -43,7 +43,7 @@ public final class FetchMethods {
     private static final Logger LOG = LoggerFactory.getLogger(FetchMethods.class);
 
     private final FetchServices services;
-    private final InjectingAllocator allocator = new InjectingAllocator();
+    private final InjectingAllocator allocator;
     private final ServingPath path;
 
     /**
@@ -68,6 +68,7 @@ public final class FetchMethods {
                             asked.heldBytes());
         }
         this.path = path;
+        this.allocator = new InjectingAllocator(environment.memory());
         EntrySource source =
                 path == ServingPath.INJECTED ? EntrySource.direct(allocator) : EntrySource.heap();
         ZeroCopy zeroCopy = new ZeroCopy(allocator, environment.readers(), environment.timer());

@@ -36,11 +36,11 @@ public final class InjectingAllocator extends PooledByteBufAllocator {
     private final FastThreadLocal<HandOver> expected = new FastThreadLocal<>();
     private final AtomicLong injections = new AtomicLong();
 
-    public InjectingAllocator() {
+    public InjectingAllocator(MemoryPlan memory) {
         super(
                 true,
                 defaultNumHeapArena(),
-                Math.min(defaultNumDirectArena(), MemoryPlan.ofThisProcess().maxDirectArenas()),
+                Math.min(defaultNumDirectArena(), memory.maxDirectArenas()),
                 defaultPageSize(),
                 defaultMaxOrder(),
                 defaultSmallCacheSize(),

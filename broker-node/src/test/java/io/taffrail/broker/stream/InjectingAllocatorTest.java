@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.CompositeByteBuf;
 import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.broker.memory.MemoryPlan;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 class InjectingAllocatorTest {
     private static final int LARGE = 2 << 20;
 
-    private final InjectingAllocator allocator = new InjectingAllocator();
+    private final InjectingAllocator allocator = new InjectingAllocator(MemoryPlan.ofThisProcess());
     private final ByteBudget budget = new ByteBudget(Long.MAX_VALUE, change -> {});
 
     @Test

@@ -20,6 +20,7 @@ import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.broker.memory.MemoryPlan;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -43,7 +44,7 @@ public final class ServingPathProbe {
 
     /** Returns why responses are damaged or copied, or empty if all is well. */
     public static Optional<String> problem() throws IOException {
-        InjectingAllocator allocator = new InjectingAllocator();
+        InjectingAllocator allocator = new InjectingAllocator(MemoryPlan.ofThisProcess());
         ByteBudget budget = new ByteBudget(Long.MAX_VALUE, change -> {});
         Server server =
                 NettyServerBuilder.forAddress(

@@ -10,6 +10,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
+import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.stream.InjectingAllocator;
 import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.broker.testing.FakeClusterView;
@@ -56,7 +57,7 @@ final class ReplicationFixture implements AutoCloseable {
     private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
     private final FakeClusterView cluster = new FakeClusterView();
     private final FakeSources sources = new FakeSources();
-    private final InjectingAllocator allocator = new InjectingAllocator();
+    private final InjectingAllocator allocator = new InjectingAllocator(MemoryPlan.ofThisProcess());
     private final ReplicaFeeds feeds;
     private final CatchUpThrottle throttle =
             new CatchUpThrottle(Clock.SYSTEM, CatchUpThrottle.UNLIMITED);
