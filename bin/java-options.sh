@@ -58,6 +58,8 @@ find_java_options() {
   [ "$2" -lt 23 ] || add_options --sun-misc-unsafe-memory-access=allow # for Netty and protobuf
   # Keeps machine code out of AOT caches, because Java would run it on any processor (JDK-8388703).
   [ "$2" -lt 25 ] || add_options -XX:+UnlockDiagnosticVMOptions -XX:-AOTAdapterCaching -XX:-AOTStubCaching
+  # The objects of an AOT cache must fit into the first heap, which Java would make 8 MiB in a container of 512 MiB.
+  [ "$2" -lt 25 ] || add_options -XX:MinHeapSize=16m
   [ ! -t 2 ] || add_options -Dtaffrail.terminal=true
 }
 

@@ -67,7 +67,9 @@ class LauncherLocaleTest {
 
     @Test
     void onlyJava25GetsTheOptionsAgainstWarningsAndCachedMachineCode() throws Exception {
-        String[] options = {"--sun-misc-unsafe-memory-access=allow", "-XX:-AOTAdapterCaching"};
+        String[] options = {
+            "--sun-misc-unsafe-memory-access=allow", "-XX:-AOTAdapterCaching", "-XX:MinHeapSize=16m"
+        };
         write("jdk/bin/java", "#!/bin/sh\necho \"$@\"\n");
         assertThat(run(Map.of())).doesNotContain(options);
 
