@@ -44,8 +44,9 @@ public final class BrokerChannels implements AutoCloseable {
     private static final int WINDOW_BYTES = 8 << 20;
 
     /** Time that records wait for a connection while another broker could forward them. */
-    private static final Duration PATIENCE = Duration.ofMillis(500);
+    static final Duration PATIENCE = Duration.ofMillis(500);
 
+    private static final Duration RECHECK = Duration.ofMillis(100);
     private static final Duration KEEP_ALIVE_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration FIRST_OUTAGE = Duration.ofMillis(500);
     private static final Duration LONGEST_OUTAGE = Duration.ofSeconds(30);
@@ -67,7 +68,7 @@ public final class BrokerChannels implements AutoCloseable {
     private final Map<Key, ManagedChannel> channels = new ConcurrentHashMap<>();
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
-    private final Set<Key> timed = ConcurrentHashMap.newKeySet(); // PATIENCE runs for them
+    private final Set<Key> timed = ConcurrentHashMap.newKeySet(); // a check is scheduled
     private final FetchLanes lanes = new FetchLanes();
     private volatile boolean closed;
 
@@ -102,12 +103,17 @@ public final class BrokerChannels implements AutoCloseable {
             throw new IllegalStateException("the client is closed");
         }
         // Other calls keep waiting, because a change is not repeated after a broken connection.
-        if (traffic != Traffic.CONTROL && !isConnected(channel) && timed.add(key)) {
-            var unused =
-                    timer.schedule(
-                            () -> giveUpIfLate(key), PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
+        if (traffic != Traffic.CONTROL && !isConnected(channel)) {
+            checkAfter(PATIENCE, key);
         }
         return Reconnection.prepare(channel);
+    }
+
+    private void checkAfter(Duration delay, Key key) {
+        if (timed.add(key)) {
+            var unused =
+                    timer.schedule(() -> giveUpIfLate(key), delay.toNanos(), TimeUnit.NANOSECONDS);
+        }
     }
 
     private static boolean isConnected(ManagedChannel channel) {
@@ -123,9 +129,11 @@ public final class BrokerChannels implements AutoCloseable {
                         .filter(each -> isConnected(each.getValue()))
                         .map(each -> each.getKey().address())
                         .toList();
-        if (waiting.getState(false) != ConnectivityState.CONNECTING
-                || connected.isEmpty()
-                || connected.contains(key.address())) {
+        if (waiting.getState(false) != ConnectivityState.CONNECTING) {
+            return;
+        }
+        if (connected.isEmpty() || connected.contains(key.address())) {
+            checkAfter(RECHECK, key); // after a broker has stopped, all connections may be new
             return;
         }
         ManagedChannel next = open(key.address());

@@ -12,6 +12,7 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.SilentPort;
+import java.net.InetSocketAddress;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -23,6 +24,37 @@ class BrokerChannelsTest {
     @AfterEach
     void stop() {
         timer.shutdownNow();
+    }
+
+    /** The only connected broker has stopped, and the new leader's address is an old one. */
+    @Test
+    void recordsStopWaitingAlsoIfAnotherBrokerIsConnectedOnlyLater() throws Exception {
+        HostPort leader = FreePorts.next();
+        HostPort other = FreePorts.next();
+        Server server =
+                NettyServerBuilder.forAddress(new InetSocketAddress(other.host(), other.port()))
+                        .build()
+                        .start();
+        try (SilentPort old = new SilentPort(leader);
+                BrokerChannels channels =
+                        new BrokerChannels(
+                                ClientSettings.of(other.toString()), Clock.SYSTEM, timer)) {
+            var answer =
+                    AdminServiceGrpc.newFutureStub(channels.channel(leader, Traffic.PRODUCE))
+                            .listTopics(ListTopicsRequest.getDefaultInstance());
+            old.holdOneAndLeave();
+            timer.schedule(() -> {}, BrokerChannels.PATIENCE.toNanos(), TimeUnit.NANOSECONDS).get();
+            assertThat(answer).isNotDone();
+
+            channels.channel(other, Traffic.CONTROL).getState(true);
+
+            assertThat(answer)
+                    .failsWithin(30, TimeUnit.SECONDS)
+                    .withThrowableOfType(ExecutionException.class);
+            assertThat(channels.isLate(leader)).isTrue();
+        } finally {
+            server.shutdownNow().awaitTermination(10, TimeUnit.SECONDS);
+        }
     }
 
     @Test
