@@ -154,14 +154,19 @@ class RollingUpgradeIT {
     }
 
     /** Checks the refusal both while the old node is the active controller, and while it is not. */
-    private static void refusesToFinalizeBeside(ClusterNode old, ClusterProcesses cluster) {
+    private void refusesToFinalizeBeside(ClusterNode old, ClusterProcesses cluster) {
         Operator operator = new Operator(cluster.node(0).api().toString());
         operator.done("cluster", "transfer-controller", old.id());
         for (ClusterNode asked : List.of(cluster.node(0), old)) {
             Operator.Command unknownLevel =
                     new Operator(asked.api().toString()).run("cluster", "finalize");
             assertThat(unknownLevel.exitCode()).isEqualTo(1);
-            assertThat(unknownLevel.err()).contains("runs an older version");
+            boolean lacksMethod = asked.id() == old.id() && release.featureLevel() == 1;
+            assertThat(unknownLevel.err())
+                    .contains(
+                            lacksMethod
+                                    ? "FinalizeFeatureLevel: it is older than this client"
+                                    : "runs an older version");
         }
 
         operator.done("cluster", "transfer-controller", 0);
