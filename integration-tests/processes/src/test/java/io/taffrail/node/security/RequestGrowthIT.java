@@ -148,7 +148,9 @@ class RequestGrowthIT {
                         .build();
 
         for (int connection = 0; connection < 8; connection++) {
-            var writer = LogServiceGrpc.newBlockingStub(node.channel(node.administrator()));
+            var writer =
+                    LogServiceGrpc.newBlockingStub(node.channel(node.administrator()))
+                            .withDeadlineAfter(60, SECONDS);
             assertThat(writer.append(request).getFailedCount()).isZero();
         }
     }
