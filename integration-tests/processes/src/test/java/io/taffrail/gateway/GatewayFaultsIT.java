@@ -179,6 +179,7 @@ class GatewayFaultsIT {
                 Deadline.await(
                         "the gateway answers NOT_LEADER_OR_FOLLOWER",
                         () -> {
+                            Thread.sleep(3_000); // the leader gives up between two requests
                             JsonNode atEnd =
                                     wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
                             assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(-1);

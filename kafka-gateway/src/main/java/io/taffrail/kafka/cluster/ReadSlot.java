@@ -5,6 +5,7 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.Position;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -83,9 +84,12 @@ public final class ReadSlot {
     /**
      * Returns whether the next record here is the one that the client wants. Clients differ in how
      * much of a gap they skip.
+     *
+     * <p>A slot that has failed between two requests is tried again, unless it found no leader.
+     * That can take longer than each request waits, so the client would never hear of it.
      */
     boolean serves(Reads.Wish next) {
-        return failure == null
+        return (failure == null || failure.error() == LogError.LEADER_UNKNOWN)
                 && next.offset() >= offset
                 && next.offset()
                         <= (chunks.isEmpty() ? received.getOffset() : chunks.element().firstOffset)
