@@ -158,7 +158,7 @@ class CiScriptsTest {
                         ".ci/run faults",
                         "fails OneIT '%s'; fails TwoIT '%s'".formatted(EXPIRED, FINDING));
         assertThat(outcome.exitCode()).isEqualTo(1);
-        assertThat(outcome.output()).contains(FINDING);
+        assertThat(outcome.output()).contains("Failed: a.TwoIT.works\n" + FINDING);
         assertThat(calls()).hasSize(1);
     }
 
