@@ -197,7 +197,7 @@ class ConformanceIT {
     @Timeout(1_800)
     @Test
     void workersOfAllLanguagesFinishManyJobsThroughManyFaults() throws Exception {
-        try (QueueUnderFaults scenario = new QueueUnderFaults(stage, ADAPTERS.keySet(), "jobs")) {
+        try (QueueUnderFaults scenario = new QueueUnderFaults(stage, ADAPTERS.keySet())) {
             scenario.run(100_000, 50);
         } finally {
             stage.clear();

@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
  * turn. Some jobs always fail, some are delayed, and one kills its workers.
  */
 final class QueueUnderFaults implements AutoCloseable {
+    private static final String NAME = "jobs";
     private static final int KEYS = 500;
     private static final int CONCURRENCY = 8;
     private static final String LOSS = "may run twice";
@@ -58,28 +59,26 @@ final class QueueUnderFaults implements AutoCloseable {
 
     private final Stage stage;
     private final Collection<Library> libraries;
-    private final String name;
     private final Random random = BuildSlice.random();
     private final List<Life> lives = new ArrayList<>();
     private final List<Job> jobs = new ArrayList<>();
 
-    QueueUnderFaults(Stage stage, Collection<Library> libraries, String name) {
+    QueueUnderFaults(Stage stage, Collection<Library> libraries) {
         this.stage = stage;
         this.libraries = libraries;
-        this.name = name;
     }
 
     void run(int count, int faults) throws Exception {
-        stage.judge().create(name, 1);
+        stage.judge().create(NAME, 1);
         var unused =
                 stage.judge()
                         .queues()
                         .putQueue(
                                 PutQueueRequest.newBuilder()
-                                        .setQueue(name)
+                                        .setQueue(NAME)
                                         .setSettings(
                                                 QueueSettings.newBuilder()
-                                                        .setTopic(name)
+                                                        .setTopic(NAME)
                                                         .setOrdered(true)
                                                         .setMaxAttempts(8)
                                                         .setBackoffMs(10)
@@ -93,7 +92,7 @@ final class QueueUnderFaults implements AutoCloseable {
                         stage.cluster().nodes().stream()
                                 .map(node -> node.api().toString())
                                 .toList(),
-                        name);
+                        NAME);
         try (stubs;
                 TaffrailClient client = TaffrailClient.connect(stage.cluster().bootstrap());
                 Producer producer = client.newProducer()) {
@@ -109,7 +108,7 @@ final class QueueUnderFaults implements AutoCloseable {
                     Duration.ofMinutes(5),
                     () -> {
                         replaceDead();
-                        return stage.judge().isFinished(name);
+                        return stage.judge().isFinished(NAME);
                     });
         }
         check(stubs.attempts());
@@ -117,7 +116,7 @@ final class QueueUnderFaults implements AutoCloseable {
 
     private void begin(Library library) throws IOException {
         Adapter adapter = library.start();
-        Client client = new Client(adapter, library.name(), name);
+        Client client = new Client(adapter, library.name(), NAME);
         client.call("connect", "bootstrap", stage.cluster().bootstrap(), "options", Json.of());
         lives.add(new Life(library, adapter, client.work(CONCURRENCY)));
     }
@@ -152,7 +151,7 @@ final class QueueUnderFaults implements AutoCloseable {
                             number % 53 == 0
                                     ? System.currentTimeMillis() + random.nextInt(4_000)
                                     : 0);
-            ProducerRecord record = ProducerRecord.of(name, "key-" + job.key(), job.value());
+            ProducerRecord record = ProducerRecord.of(NAME, "key-" + job.key(), job.value());
             var unused =
                     producer.send(
                             job.dueMs() == 0
@@ -193,9 +192,9 @@ final class QueueUnderFaults implements AutoCloseable {
                 stage.cluster()
                         .node(
                                 fault % 3 == 1
-                                        ? stage.judge().coordinator(name)
+                                        ? stage.judge().coordinator(NAME)
                                         : stage.judge()
-                                                .describe(name)
+                                                .describe(NAME)
                                                 .getPartitions(0)
                                                 .getLeaderId());
         if (kills) {
@@ -228,7 +227,7 @@ final class QueueUnderFaults implements AutoCloseable {
                         .collect(
                                 Collectors.groupingBy(
                                         Attempt::worker, TreeMap::new, Collectors.counting()));
-        List<String> dead = stage.judge().values(name + ".dead", 0);
+        List<String> dead = stage.judge().values(NAME + ".dead", 0);
         System.out.printf(
                 "%d jobs, %d dead letters, %d processes, attempts %s%n",
                 jobs.size(), dead.size(), lives.size(), byWorker);
@@ -250,7 +249,7 @@ final class QueueUnderFaults implements AutoCloseable {
                                 life.worker.ended().isDone()
                                         && life.adapter.isAlive()
                                         && !life.worker.ended().isCompletedExceptionally());
-        assertThat(stage.judge().queue(name).getExpiredTotal()).isZero();
+        assertThat(stage.judge().queue(NAME).getExpiredTotal()).isZero();
     }
 
     /**
