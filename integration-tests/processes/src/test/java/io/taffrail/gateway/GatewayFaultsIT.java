@@ -176,19 +176,24 @@ class GatewayFaultsIT {
                 JsonNode records =
                         done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 0, 1000)));
                 assertThat(records.findValuesAsText("value")).containsExactly("v");
-                Deadline.await(
-                        "the gateway answers NOT_LEADER_OR_FOLLOWER",
-                        () -> {
-                            Thread.sleep(3_000); // the leader gives up between two requests
-                            JsonNode atEnd =
-                                    wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
-                            assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(-1);
-                            assertThat(atEnd.findValue("last_stable_offset").asLong())
-                                    .isEqualTo(-1);
-                            return error(atEnd) == Errors.NOT_LEADER_OR_FOLLOWER;
-                        });
+                // The leader gives up after 2 s: first between two requests, then while they go on.
+                awaitRefusalWithoutEnd(wire, partition, /* pauseMs= */ 3_000);
+                awaitRefusalWithoutEnd(wire, partition, /* pauseMs= */ 0);
             }
         }
+    }
+
+    private static void awaitRefusalWithoutEnd(Wire wire, int partition, long pauseMs)
+            throws Exception {
+        Deadline.await(
+                "the gateway answers NOT_LEADER_OR_FOLLOWER",
+                () -> {
+                    Thread.sleep(pauseMs);
+                    JsonNode atEnd = wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
+                    assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(-1);
+                    assertThat(atEnd.findValue("last_stable_offset").asLong()).isEqualTo(-1);
+                    return error(atEnd) == Errors.NOT_LEADER_OR_FOLLOWER;
+                });
     }
 
     @Test
