@@ -86,7 +86,7 @@ public final class ReadSlot {
      * much of a gap they skip.
      *
      * <p>A slot that has failed between two requests is tried again, unless it found no leader.
-     * That can take longer than each request waits, so the client would never hear of it.
+     * That search can outlast each request, so the client would never receive the error.
      */
     boolean serves(Reads.Wish next) {
         return (failure == null || failure.error() == LogError.LEADER_UNKNOWN)
