@@ -49,6 +49,10 @@ final class TopicSteps {
     static final List<String> TOPICS = List.of("a", "b");
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long TIME_MS = 1_000_000;
+    private static final String UNKNOWN_SETTING = "colour=red";
+    private static final int SET = 0;
+    private static final int DELETE = 1;
+    private static final int APPEND = 2;
     private static final List<String> SETTINGS =
             List.of(
                     "cleanup.policy=compact",
@@ -67,7 +71,7 @@ final class TopicSteps {
                     "remote.log.copy.disable=false",
                     "retention.ms=5000",
                     "retention.ms=soon",
-                    "colour=red");
+                    UNKNOWN_SETTING);
 
     private final Twins twins;
     private final Random random;
@@ -81,10 +85,20 @@ final class TopicSteps {
     }
 
     void begin() throws Exception {
-        for (String name : List.of("barrier", "settings", "a", "b")) {
+        for (String name : List.of("barrier", "settings", "unknown-setting", "a", "b")) {
             createPlain(name);
         }
         newProducer();
+        for (String setting : SETTINGS) {
+            for (int operation : List.of(SET, APPEND, DELETE)) {
+                change(
+                        ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                        topicFor(setting),
+                        setting,
+                        operation,
+                        false);
+            }
+        }
     }
 
     private void createPlain(String name) throws Exception {
@@ -278,12 +292,28 @@ final class TopicSteps {
     }
 
     private void changeSettings() throws Exception {
-        String topic = random.nextInt(10) == 0 ? "missing" : "settings";
-        Map<String, Object> config = configs(any(SETTINGS)).get(0);
-        config.put("config_operation", any(List.of(0, 0, 0, 1, 2)));
+        String setting = any(SETTINGS);
+        change(
+                any(List.of(ApiKeys.ALTER_CONFIGS, ApiKeys.INCREMENTAL_ALTER_CONFIGS)),
+                random.nextInt(10) == 0 ? "missing" : topicFor(setting),
+                setting,
+                any(List.of(SET, SET, SET, DELETE, APPEND)),
+                random.nextInt(5) == 0);
+    }
+
+    /** The unknown setting has its own topic, so that its known difference hides no other one. */
+    private static String topicFor(String setting) {
+        return setting.equals(UNKNOWN_SETTING) ? "unknown-setting" : "settings";
+    }
+
+    private void change(
+            ApiKeys key, String topic, String setting, int operation, boolean validateOnly)
+            throws Exception {
+        Map<String, Object> config = configs(setting).get(0);
+        config.put("config_operation", operation);
         Map<String, Object> request = settings(topic, config);
-        request.put("validate_only", random.nextInt(5) == 0);
-        twins.ask(any(List.of(ApiKeys.ALTER_CONFIGS, ApiKeys.INCREMENTAL_ALTER_CONFIGS)), request);
+        request.put("validate_only", validateOnly);
+        twins.ask(key, request);
         settle();
         twins.ask(ApiKeys.DESCRIBE_CONFIGS, settings(topic, null));
     }
