@@ -84,6 +84,7 @@ class KafkaDifferencesIT {
             GroupSteps groups = new GroupSteps(twins, topics, random);
             awaitService(twins, groups);
             topics.begin();
+            topics.changeEachSetting();
             groups.joinNewGroup();
             for (int round = 1; round <= ROUNDS; round++) {
                 for (int step = 0; step < STEPS; step++) {

@@ -20,6 +20,9 @@ import static io.taffrail.gateway.Requests.settings;
 import static io.taffrail.gateway.Requests.topic;
 import static io.taffrail.gateway.Wire.fields;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.apache.kafka.clients.admin.AlterConfigOp.OpType.APPEND;
+import static org.apache.kafka.clients.admin.AlterConfigOp.OpType.DELETE;
+import static org.apache.kafka.clients.admin.AlterConfigOp.OpType.SET;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -36,6 +39,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
@@ -50,9 +54,6 @@ final class TopicSteps {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final long TIME_MS = 1_000_000;
     private static final String UNKNOWN_SETTING = "colour=red";
-    private static final int SET = 0;
-    private static final int DELETE = 1;
-    private static final int APPEND = 2;
     private static final List<String> SETTINGS =
             List.of(
                     "cleanup.policy=compact",
@@ -89,8 +90,11 @@ final class TopicSteps {
             createPlain(name);
         }
         newProducer();
+    }
+
+    void changeEachSetting() throws Exception {
         for (String setting : SETTINGS) {
-            for (int operation : List.of(SET, APPEND, DELETE)) {
+            for (OpType operation : List.of(SET, APPEND, DELETE)) {
                 change(
                         ApiKeys.INCREMENTAL_ALTER_CONFIGS,
                         topicFor(setting),
@@ -307,10 +311,10 @@ final class TopicSteps {
     }
 
     private void change(
-            ApiKeys key, String topic, String setting, int operation, boolean validateOnly)
+            ApiKeys key, String topic, String setting, OpType operation, boolean validateOnly)
             throws Exception {
         Map<String, Object> config = configs(setting).get(0);
-        config.put("config_operation", operation);
+        config.put("config_operation", operation.id());
         Map<String, Object> request = settings(topic, config);
         request.put("validate_only", validateOnly);
         twins.ask(key, request);
