@@ -212,6 +212,26 @@ final class ConsumeScenarioTest {
         assertThat(member.ends()).containsOnly(Code.UNAVAILABLE);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aMemberThatDiesBeforeItsPausedBrokerSeesItKeepsNoPartition(int brokers) {
+        start(brokers, 2, 1);
+        SimLoopMember first = startReading(0, 0);
+        cluster.brokers().forEach(SimNode::pause);
+        SimLoopMember second = group.startLoop(options, 0);
+        run(1);
+        second.kill();
+        run(1);
+        cluster.brokers().forEach(SimNode::resume);
+        run(3);
+        assertThat(group.streams().opened()).isEqualTo(2);
+
+        append(0, 1);
+        append(1, 1);
+
+        await("all is read", 1, () -> first.processed().size() == 4);
+    }
+
     @Test
     void aSecondProcessWithTheNameOfAConnectedMemberIsRefused() {
         start(1, 1, 1);

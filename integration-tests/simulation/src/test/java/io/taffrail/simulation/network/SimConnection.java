@@ -159,12 +159,12 @@ final class SimConnection {
         List.copyOf(clientCalls)
                 .forEach(call -> client.executor().execute(() -> call.broken(status)));
         up.afterWhatIsOnItsWay(
-                () ->
-                        List.copyOf(serverCalls)
-                                .forEach(
-                                        call ->
-                                                server().executor()
-                                                        .execute(() -> call.cancelled())));
+                () -> server.ifPresent(end -> end.executor().execute(this::cancelServerCalls)));
+    }
+
+    /** Runs on the server's thread, because a paused server has not opened all its calls yet. */
+    private void cancelServerCalls() {
+        List.copyOf(serverCalls).forEach(SimServerCall::cancelled);
     }
 
     /** Packets in one direction. */
