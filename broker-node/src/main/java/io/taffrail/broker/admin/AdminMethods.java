@@ -75,7 +75,7 @@ public final class AdminMethods {
                         facts);
         this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
-        this.deletion = new RecordDeletion(view, partitions, forwarding);
+        this.deletion = new RecordDeletion(view, partitions, forwarding, executor);
         this.executor = executor;
         this.watchCluster = new WatchClusterMethod(view, executor);
     }

@@ -10,6 +10,7 @@ import io.taffrail.api.internal.v1.FollowerProgress;
 import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressTarget;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.partition.LeaderState;
@@ -25,7 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /** ProgressService: reports to other brokers the progress of the replicas whose leader is here. */
@@ -40,14 +41,15 @@ public final class ProgressMethod {
 
     private final ClusterView view;
     private final Partitions partitions;
-    private final Executor executor;
+    private final ScheduledExecutorService executor;
 
     /**
      * Creates the service.
      *
      * @param executor looks the partitions up, because a request may name many
      */
-    public ProgressMethod(ClusterView view, Partitions partitions, Executor executor) {
+    public ProgressMethod(
+            ClusterView view, Partitions partitions, ScheduledExecutorService executor) {
         this.view = view;
         this.partitions = partitions;
         this.executor = executor;
@@ -98,15 +100,8 @@ public final class ProgressMethod {
                                         target.getPartition(),
                                         Optional.of(topicId),
                                         OptionalInt.empty()))
-                .map(
-                        query ->
-                                partitions
-                                        .find(query)
-                                        .thenApply(lookup -> progress(target, lookup))
-                                        .completeOnTimeout(
-                                                Optional.empty(),
-                                                AT_MOST.toMillis(),
-                                                TimeUnit.MILLISECONDS))
+                .map(query -> partitions.find(query).thenApply(lookup -> progress(target, lookup)))
+                .map(found -> new TimeLimit(executor, AT_MOST).orElse(found, Optional.empty()))
                 .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()));
     }
 

@@ -7,6 +7,7 @@ import io.taffrail.api.v1.DeleteRecordsResponse;
 import io.taffrail.api.v1.DeleteRecordsResult;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ClusterView;
@@ -26,7 +27,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * AdminService.DeleteRecords: moves the log start of partitions forward. This broker forwards the
@@ -39,11 +40,17 @@ final class RecordDeletion {
     private final ClusterView view;
     private final Partitions partitions;
     private final Forwarding forwarding;
+    private final ScheduledExecutorService timer;
 
-    RecordDeletion(ClusterView view, Partitions partitions, Forwarding forwarding) {
+    RecordDeletion(
+            ClusterView view,
+            Partitions partitions,
+            Forwarding forwarding,
+            ScheduledExecutorService timer) {
         this.view = view;
         this.partitions = partitions;
         this.forwarding = forwarding;
+        this.timer = timer;
     }
 
     CompletableFuture<DeleteRecordsResponse> delete(DeleteRecordsRequest request) {
@@ -94,7 +101,7 @@ final class RecordDeletion {
             Duration atMost) {
         DeleteRecordsResult late =
                 result(withId(target.getPartition()), new DeleteOutcome.Refused(timedOut(atMost)));
-        return result.completeOnTimeout(late, atMost.toMillis(), TimeUnit.MILLISECONDS);
+        return new TimeLimit(timer, atMost).orElse(result, late);
     }
 
     private static void check(DeleteRecordsRequest request) {

@@ -5,6 +5,7 @@ import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.EpochServiceGrpc;
 import io.taffrail.api.internal.v1.ListEpochsRequest;
 import io.taffrail.api.internal.v1.ListEpochsResponse;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -18,8 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -100,17 +99,9 @@ final class LeadershipCheck {
                         byVoter.keySet().stream()
                                 .map(this::ask)
                                 .toArray(CompletableFuture<?>[]::new));
-        CompletableFuture<Void> votedOrLate = voted.copy();
-        Future<?> late =
-                environment
-                        .timer()
-                        .schedule(
-                                () -> votedOrLate.complete(null),
-                                REPLICAS_FIRST.toMillis(),
-                                TimeUnit.MILLISECONDS);
         var unused =
-                votedOrLate
-                        .thenRun(() -> late.cancel(false))
+                new TimeLimit(environment.timer(), REPLICAS_FIRST)
+                        .orElse(voted.copy(), null)
                         .thenCompose(done -> askController())
                         .thenCompose(done -> voted)
                         .whenComplete((done, thrown) -> decideRest(false));

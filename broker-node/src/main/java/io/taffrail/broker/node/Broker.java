@@ -3,6 +3,7 @@ package io.taffrail.broker.node;
 
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.coordinator.GroupFigures;
 import io.taffrail.broker.queue.QueueReports;
@@ -196,7 +197,8 @@ public final class Broker implements AutoCloseable {
         if (!atOnce) {
             return membership.leave();
         }
-        return finished.completeOnTimeout(null, FINISH_WRITES.toMillis(), TimeUnit.MILLISECONDS)
+        return new TimeLimit(setting.threads().timer(), FINISH_WRITES)
+                .orElse(finished, null)
                 .thenCompose(none -> membership.leave());
     }
 

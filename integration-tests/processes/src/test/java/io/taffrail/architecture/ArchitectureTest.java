@@ -11,6 +11,7 @@ import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget.MethodCallTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
@@ -23,6 +24,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
+import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
 /**
@@ -381,6 +383,35 @@ class ArchitectureTest {
                     .orShould()
                     .callMethod(System.class, "nanoTime")
                     .because("a simulation holds the time");
+
+    /** The exceptions are in no simulation: they need Ratis, or a lack of file descriptors. */
+    @ArchTest
+    static final ArchRule FUTURES_USE_ONLY_THE_THREADS_OF_THE_NODE =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(
+                            "io.taffrail.logstore..",
+                            "io.taffrail.tier..",
+                            "io.taffrail.controller..",
+                            "io.taffrail.broker..")
+                    .and()
+                    .haveNameNotMatching(".*\\.(ControllerNode|QuorumChanges|GroupCommit)")
+                    .should()
+                    .callMethodWhere(
+                            DescribedPredicate.describe(
+                                    "a thread of the JDK continues a future",
+                                    call -> usesThreadOfJdk(call.getTarget())))
+                    .because("a simulation holds the time and all threads");
+
+    private static boolean usesThreadOfJdk(MethodCallTarget method) {
+        boolean hasTimer = method.getName().matches("(completeOn|or)Timeout|delayedExecutor");
+        boolean hasCommonPool =
+                method.getName().endsWith("Async")
+                        && method.getRawParameterTypes().stream()
+                                .noneMatch(type -> type.isEquivalentTo(Executor.class));
+        return method.getOwner().getPackageName().equals("java.util.concurrent")
+                && (hasTimer || hasCommonPool);
+    }
 
     @ArchTest
     static final ArchRule NO_CYCLES_INSIDE_THE_STORE_BELOW_ITS_DOOR =
