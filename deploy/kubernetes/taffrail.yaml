@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   maxUnavailable: 1
   selector:
@@ -63,7 +63,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -74,7 +74,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 data:
   # Settings that all nodes share. Those of one node are variables of its container.
   taffrail.yaml: |
@@ -96,7 +96,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
 spec:
   selector:
     app.kubernetes.io/name: taffrail
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
     taffrail.io/service: nodes
 spec:
   clusterIP: None
@@ -146,7 +146,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.0.0"
+    app.kubernetes.io/version: "1.1.0"
   annotations:
     # tells the next upgrade whether it restarts the pods
     taffrail.io/pod-checksum: "7cbf1ede08437a4b0811dd4e1587509c4763e859f4e59b355f7b251e6bf81868"
@@ -242,7 +242,7 @@ spec:
               app.kubernetes.io/component: node
       containers:
         - name: taffrail
-          image: taffrail:1.0.0
+          image: taffrail:1.1.0
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh

@@ -13,7 +13,7 @@ from taffrail._tasks import Reject, Task
 from taffrail._tracing import trace_context
 from taffrail._transactions import Transaction
 
-__version__ = "1.0.0"
+__version__ = "1.1.0"
 
 __all__ = [
     "Client",
