@@ -23,6 +23,7 @@ import io.taffrail.broker.replication.ReadableReplica;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
@@ -330,6 +331,8 @@ class ArchitectureTest {
                             "io.taffrail.broker.partition..")
                     .and()
                     .areNotAssignableTo(Clock.class)
+                    .and()
+                    .areNotAssignableTo(Futures.class) // names only two exceptions
                     .should()
                     .dependOnClassesThat()
                     .resideInAnyPackage(
