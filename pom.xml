@@ -104,8 +104,8 @@
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version> <!-- the newest for Maven 3.8 -->
     <spotless-maven-plugin.version>3.10.4</spotless-maven-plugin.version>
 
-    <!-- -Dbuilt keeps the console's classes, the shaded jar and the archive. Their plugins would make them in each build. -->
-    <built>false</built>
+    <!-- When the shaded jar and the archive are built. No test of plain `mvn verify` opens them. Profiles change it, and the last one wins. -->
+    <distribution.phase>install</distribution.phase>
     <!-- Empty here; a profile or the command line adds to it. -->
     <test.jvm.args></test.jvm.args>
     <!-- Tests that live for seconds end before the second compiler's work would pay: up to 30 % of their time. -->
@@ -542,70 +542,8 @@
               <arg>-Werror</arg>
               <!-- else a starting JVM generates classes for each new shape of concatenation -->
               <arg>-XDstringConcat=inline</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <!-- Error Prone runs inside Maven's JVM: what it may open of the compiler is in .mvn/jvm.config -->
-              <arg>-XepDisableWarningsInGeneratedCode</arg>
-              <arg>-XepExcludedPaths:.*/target/generated-.*</arg>
-              <!-- Checks for libraries that Taffrail does not use. Without them, Error Prone needs a quarter less time. -->
-              <arg>-Xep:ASTHelpersSuggestions:OFF</arg> <arg>-Xep:AndroidInjectionBeforeSuper:OFF</arg> <arg>-Xep:AnnotateFormatMethod:OFF</arg>
-              <arg>-Xep:AssistedInjectAndInjectOnSameConstructor:OFF</arg> <arg>-Xep:AsyncCallableReturnsNull:OFF</arg>
-              <arg>-Xep:AsyncFunctionReturnsNull:OFF</arg> <arg>-Xep:AutoValueBoxedValues:OFF</arg>
-              <arg>-Xep:AutoValueBuilderDefaultsInConstructor:OFF</arg> <arg>-Xep:AutoValueConstructorOrderChecker:OFF</arg>
-              <arg>-Xep:AutoValueFinalMethods:OFF</arg> <arg>-Xep:AutoValueImmutableFields:OFF</arg> <arg>-Xep:AutoValueSubclassLeaked:OFF</arg>
-              <arg>-Xep:BugPatternNaming:OFF</arg> <arg>-Xep:BundleDeserializationCast:OFF</arg> <arg>-Xep:CacheLoaderNull:OFF</arg>
-              <arg>-Xep:CloseableProvides:OFF</arg> <arg>-Xep:DaggerProvidesNull:OFF</arg> <arg>-Xep:DirectInvocationOnMock:OFF</arg>
-              <arg>-Xep:DoNotMock:OFF</arg> <arg>-Xep:DoNotMockAutoValue:OFF</arg> <arg>-Xep:EmptySetMultibindingContributions:OFF</arg>
-              <arg>-Xep:ExtendingJUnitAssert:OFF</arg> <arg>-Xep:FloggerArgumentToString:OFF</arg> <arg>-Xep:FloggerFormatString:OFF</arg>
-              <arg>-Xep:FloggerLogString:OFF</arg> <arg>-Xep:FloggerLogVarargs:OFF</arg> <arg>-Xep:FloggerPerWithoutRateLimit:OFF</arg>
-              <arg>-Xep:FloggerSplitLogStatement:OFF</arg> <arg>-Xep:FloggerStringConcatenation:OFF</arg> <arg>-Xep:ForOverride:OFF</arg>
-              <arg>-Xep:FragmentInjection:OFF</arg> <arg>-Xep:FragmentNotInstantiable:OFF</arg> <arg>-Xep:FutureTransformAsync:OFF</arg>
-              <arg>-Xep:FuturesGetCheckedIllegalExceptionType:OFF</arg> <arg>-Xep:GuiceAssistedInjectScoping:OFF</arg>
-              <arg>-Xep:GuiceAssistedParameters:OFF</arg> <arg>-Xep:GuiceInjectOnFinalField:OFF</arg> <arg>-Xep:GuiceNestedCombine:OFF</arg>
-              <arg>-Xep:ICCProfileGetInstance:OFF</arg> <arg>-Xep:InjectInvalidTargetingOnScopingAnnotation:OFF</arg>
-              <arg>-Xep:InjectMoreThanOneScopeAnnotationOnClass:OFF</arg> <arg>-Xep:InjectOnBugCheckers:OFF</arg>
-              <arg>-Xep:InjectOnConstructorOfAbstractClass:OFF</arg> <arg>-Xep:InjectOnMemberAndConstructor:OFF</arg>
-              <arg>-Xep:InjectScopeAnnotationOnInterfaceOrAbstractClass:OFF</arg> <arg>-Xep:InjectedConstructorAnnotations:OFF</arg>
-              <arg>-Xep:InlineMeInliner:OFF</arg> <arg>-Xep:InlineMeSuggester:OFF</arg> <arg>-Xep:InlineMeValidator:OFF</arg>
-              <arg>-Xep:IsLoggableTagLength:OFF</arg> <arg>-Xep:JUnit3FloatingPointComparisonWithoutDelta:OFF</arg>
-              <arg>-Xep:JUnit3TestNotRun:OFF</arg> <arg>-Xep:JUnit4ClassAnnotationNonStatic:OFF</arg> <arg>-Xep:JUnit4ClassUsedInJUnit3:OFF</arg>
-              <arg>-Xep:JUnit4EmptyMethods:OFF</arg> <arg>-Xep:JUnit4SetUpNotRun:OFF</arg> <arg>-Xep:JUnit4TearDownNotRun:OFF</arg>
-              <arg>-Xep:JUnit4TestNotRun:OFF</arg> <arg>-Xep:JUnit4TestsNotRunWithinEnclosed:OFF</arg>
-              <arg>-Xep:JUnitParameterMethodNotFound:OFF</arg> <arg>-Xep:JavaxInjectOnAbstractMethod:OFF</arg>
-              <arg>-Xep:JavaxInjectOnFinalField:OFF</arg> <arg>-Xep:JodaConstructors:OFF</arg> <arg>-Xep:JodaDateTimeConstants:OFF</arg>
-              <arg>-Xep:JodaDurationWithMillis:OFF</arg> <arg>-Xep:JodaInstantWithMillis:OFF</arg> <arg>-Xep:JodaNewPeriod:OFF</arg>
-              <arg>-Xep:JodaPlusMinusLong:OFF</arg> <arg>-Xep:JodaTimeConverterManager:OFF</arg> <arg>-Xep:JodaToSelf:OFF</arg>
-              <arg>-Xep:JodaWithDurationAddedLong:OFF</arg> <arg>-Xep:LiteByteStringUtf8:OFF</arg> <arg>-Xep:LiteEnumValueOf:OFF</arg>
-              <arg>-Xep:LiteProtoToString:OFF</arg> <arg>-Xep:MemoizeConstantVisitorStateLookups:OFF</arg> <arg>-Xep:MisformattedTestData:OFF</arg>
-              <arg>-Xep:MislabeledAndroidString:OFF</arg> <arg>-Xep:MisplacedScopeAnnotations:OFF</arg> <arg>-Xep:MissingRefasterAnnotation:OFF</arg>
-              <arg>-Xep:MissingTestCall:OFF</arg> <arg>-Xep:MockIllegalThrows:OFF</arg> <arg>-Xep:MockNotUsedInProduction:OFF</arg>
-              <arg>-Xep:MockitoUsage:OFF</arg> <arg>-Xep:MoreThanOneInjectableConstructor:OFF</arg>
-              <arg>-Xep:OverlappingQualifierAndScopeAnnotation:OFF</arg> <arg>-Xep:OverridesGuiceInjectableMethod:OFF</arg>
-              <arg>-Xep:OverridesJavaxInjectableMethod:OFF</arg> <arg>-Xep:ParcelableCreator:OFF</arg> <arg>-Xep:PreferInstanceofOverGetKind:OFF</arg>
-              <arg>-Xep:PrivateSecurityContractProtoAccess:OFF</arg> <arg>-Xep:ProtoTruthMixedDescriptors:OFF</arg>
-              <arg>-Xep:ProvidesMethodOutsideOfModule:OFF</arg> <arg>-Xep:QualifierOrScopeOnInjectMethod:OFF</arg>
-              <arg>-Xep:RectIntersectReturnValueIgnored:OFF</arg> <arg>-Xep:RestrictedApi:OFF</arg> <arg>-Xep:RobolectricShadowDirectlyOn:OFF</arg>
-              <arg>-Xep:RuleNotRun:OFF</arg> <arg>-Xep:RxReturnValueIgnored:OFF</arg> <arg>-Xep:StaticMockMember:OFF</arg>
-              <arg>-Xep:SwigMemoryLeak:OFF</arg> <arg>-Xep:TestParametersNotInitialized:OFF</arg> <arg>-Xep:TheoryButNoTheories:OFF</arg>
-              <arg>-Xep:TreeToString:OFF</arg> <arg>-Xep:TruthAssertExpected:OFF</arg> <arg>-Xep:TruthConstantAsserts:OFF</arg>
-              <arg>-Xep:TruthGetOrDefault:OFF</arg> <arg>-Xep:TruthIncompatibleType:OFF</arg> <arg>-Xep:UnnecessaryMethodInvocationMatcher:OFF</arg>
-              <arg>-Xep:UseBinds:OFF</arg> <arg>-Xep:WakelockReleasedDangerously:OFF</arg>
             </compilerArgs>
-            <!-- Loads Error Prone once. As a plugin of javac, it is loaded and warmed up again for each of 25 compilations. -->
-            <compilerId>javac-with-errorprone</compilerId>
           </configuration>
-          <dependencies>
-            <dependency>
-              <groupId>org.codehaus.plexus</groupId>
-              <artifactId>plexus-compiler-javac-errorprone</artifactId>
-              <version>${plexus-compiler.version}</version>
-            </dependency>
-            <dependency>
-              <groupId>com.google.errorprone</groupId>
-              <artifactId>error_prone_core</artifactId>
-              <version>${errorprone.version}</version>
-            </dependency>
-          </dependencies>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -656,7 +594,7 @@
                 </requireMavenVersion>
                 <requireProperty>
                   <property>test.suite.argument</property>
-                  <regex>-Dsuite=(|processes|clients|tools|upgrade|faults|tier|seeds|soak|fuzz)</regex>
+                  <regex>-Dsuite=(|lint|processes|clients|tools|upgrade|faults|tier|seeds|soak|fuzz)</regex>
                   <regexMessage>There is no suite "${suite}". The file .ci/suites lists them.</regexMessage>
                 </requireProperty>
                 <banDuplicatePomDependencyVersions/>
@@ -686,15 +624,6 @@
             </licenseHeader>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format-check</id>
-            <phase>process-sources</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
@@ -712,7 +641,7 @@
     </profile>
     <profile>
       <!-- The formatter's last version for JDK 17 does not run on JDK 25, and a later one may format otherwise:
-           the format is checked wherever the build runs on an older JDK, CI among them. -->
+           the suite lint checks the format wherever it runs on an older JDK, as in CI. -->
       <id>no-format-check</id>
       <activation>
         <jdk>[25,)</jdk>
@@ -749,7 +678,7 @@
       </activation>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <spotless.check.skip>true</spotless.check.skip>
+        <distribution.phase>package</distribution.phase>
       </properties>
     </profile>
     <profile>
@@ -763,6 +692,7 @@
       <properties>
         <test.excluded.groups>soak,fuzz</test.excluded.groups>
         <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
+        <distribution.phase>package</distribution.phase>
       </properties>
     </profile>
     <profile>
@@ -776,6 +706,7 @@
       <properties>
         <test.groups>${suite}</test.groups>
         <test.excluded.groups>soak,fuzz</test.excluded.groups>
+        <distribution.phase>package</distribution.phase>
       </properties>
     </profile>
     <profile>
@@ -790,6 +721,7 @@
       <properties>
         <test.forks>2</test.forks>
         <test.jvm.compilers></test.jvm.compilers>
+        <distribution.phase>none</distribution.phase>
       </properties>
     </profile>
     <profile>
@@ -835,6 +767,156 @@
         <module>integration-tests/browser</module>
         <module>integration-tests/benchmarks</module>
       </modules>
+    </profile>
+    <profile>
+      <!-- Error Prone and the format check, for all modules and their tests. It runs no test. -->
+      <id>lint</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>lint</value>
+        </property>
+      </activation>
+      <modules>
+        <module>deploy/tests</module>
+        <module>integration-tests/browser</module>
+        <module>integration-tests/benchmarks</module>
+      </modules>
+      <properties>
+        <distribution.phase>none</distribution.phase>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <!-- Maven does not compile again if only the options have changed, so Error Prone would see nothing. -->
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-clean-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>unchecked-classes</id>
+                <phase>validate</phase>
+                <goals>
+                  <goal>clean</goal>
+                </goals>
+                <configuration>
+                  <excludeDefaultDirectories>true</excludeDefaultDirectories>
+                  <filesets>
+                    <fileset>
+                      <directory>${project.build.directory}</directory>
+                      <includes>
+                        <include>*classes/**/*.class</include>
+                      </includes>
+                    </fileset>
+                  </filesets>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format-check</id>
+                <phase>process-sources</phase>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <skipTests>true</skipTests>
+            </configuration>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.children="append">
+                <arg>-XDcompilePolicy=simple</arg>
+                <arg>--should-stop=ifError=FLOW</arg>
+                <!-- Error Prone runs inside Maven's JVM: what it may open of the compiler is in .mvn/jvm.config -->
+                <arg>-XepDisableWarningsInGeneratedCode</arg>
+                <arg>-XepExcludedPaths:.*/target/generated-.*</arg>
+                <!-- Checks for libraries that Taffrail does not use. Without them, Error Prone needs a quarter less time. -->
+                <arg>-Xep:ASTHelpersSuggestions:OFF</arg> <arg>-Xep:AndroidInjectionBeforeSuper:OFF</arg> <arg>-Xep:AnnotateFormatMethod:OFF</arg>
+                <arg>-Xep:AssistedInjectAndInjectOnSameConstructor:OFF</arg> <arg>-Xep:AsyncCallableReturnsNull:OFF</arg>
+                <arg>-Xep:AsyncFunctionReturnsNull:OFF</arg> <arg>-Xep:AutoValueBoxedValues:OFF</arg>
+                <arg>-Xep:AutoValueBuilderDefaultsInConstructor:OFF</arg> <arg>-Xep:AutoValueConstructorOrderChecker:OFF</arg>
+                <arg>-Xep:AutoValueFinalMethods:OFF</arg> <arg>-Xep:AutoValueImmutableFields:OFF</arg> <arg>-Xep:AutoValueSubclassLeaked:OFF</arg>
+                <arg>-Xep:BugPatternNaming:OFF</arg> <arg>-Xep:BundleDeserializationCast:OFF</arg> <arg>-Xep:CacheLoaderNull:OFF</arg>
+                <arg>-Xep:CloseableProvides:OFF</arg> <arg>-Xep:DaggerProvidesNull:OFF</arg> <arg>-Xep:DirectInvocationOnMock:OFF</arg>
+                <arg>-Xep:DoNotMock:OFF</arg> <arg>-Xep:DoNotMockAutoValue:OFF</arg> <arg>-Xep:EmptySetMultibindingContributions:OFF</arg>
+                <arg>-Xep:ExtendingJUnitAssert:OFF</arg> <arg>-Xep:FloggerArgumentToString:OFF</arg> <arg>-Xep:FloggerFormatString:OFF</arg>
+                <arg>-Xep:FloggerLogString:OFF</arg> <arg>-Xep:FloggerLogVarargs:OFF</arg> <arg>-Xep:FloggerPerWithoutRateLimit:OFF</arg>
+                <arg>-Xep:FloggerSplitLogStatement:OFF</arg> <arg>-Xep:FloggerStringConcatenation:OFF</arg> <arg>-Xep:ForOverride:OFF</arg>
+                <arg>-Xep:FragmentInjection:OFF</arg> <arg>-Xep:FragmentNotInstantiable:OFF</arg> <arg>-Xep:FutureTransformAsync:OFF</arg>
+                <arg>-Xep:FuturesGetCheckedIllegalExceptionType:OFF</arg> <arg>-Xep:GuiceAssistedInjectScoping:OFF</arg>
+                <arg>-Xep:GuiceAssistedParameters:OFF</arg> <arg>-Xep:GuiceInjectOnFinalField:OFF</arg> <arg>-Xep:GuiceNestedCombine:OFF</arg>
+                <arg>-Xep:ICCProfileGetInstance:OFF</arg> <arg>-Xep:InjectInvalidTargetingOnScopingAnnotation:OFF</arg>
+                <arg>-Xep:InjectMoreThanOneScopeAnnotationOnClass:OFF</arg> <arg>-Xep:InjectOnBugCheckers:OFF</arg>
+                <arg>-Xep:InjectOnConstructorOfAbstractClass:OFF</arg> <arg>-Xep:InjectOnMemberAndConstructor:OFF</arg>
+                <arg>-Xep:InjectScopeAnnotationOnInterfaceOrAbstractClass:OFF</arg> <arg>-Xep:InjectedConstructorAnnotations:OFF</arg>
+                <arg>-Xep:InlineMeInliner:OFF</arg> <arg>-Xep:InlineMeSuggester:OFF</arg> <arg>-Xep:InlineMeValidator:OFF</arg>
+                <arg>-Xep:IsLoggableTagLength:OFF</arg> <arg>-Xep:JUnit3FloatingPointComparisonWithoutDelta:OFF</arg>
+                <arg>-Xep:JUnit3TestNotRun:OFF</arg> <arg>-Xep:JUnit4ClassAnnotationNonStatic:OFF</arg> <arg>-Xep:JUnit4ClassUsedInJUnit3:OFF</arg>
+                <arg>-Xep:JUnit4EmptyMethods:OFF</arg> <arg>-Xep:JUnit4SetUpNotRun:OFF</arg> <arg>-Xep:JUnit4TearDownNotRun:OFF</arg>
+                <arg>-Xep:JUnit4TestNotRun:OFF</arg> <arg>-Xep:JUnit4TestsNotRunWithinEnclosed:OFF</arg>
+                <arg>-Xep:JUnitParameterMethodNotFound:OFF</arg> <arg>-Xep:JavaxInjectOnAbstractMethod:OFF</arg>
+                <arg>-Xep:JavaxInjectOnFinalField:OFF</arg> <arg>-Xep:JodaConstructors:OFF</arg> <arg>-Xep:JodaDateTimeConstants:OFF</arg>
+                <arg>-Xep:JodaDurationWithMillis:OFF</arg> <arg>-Xep:JodaInstantWithMillis:OFF</arg> <arg>-Xep:JodaNewPeriod:OFF</arg>
+                <arg>-Xep:JodaPlusMinusLong:OFF</arg> <arg>-Xep:JodaTimeConverterManager:OFF</arg> <arg>-Xep:JodaToSelf:OFF</arg>
+                <arg>-Xep:JodaWithDurationAddedLong:OFF</arg> <arg>-Xep:LiteByteStringUtf8:OFF</arg> <arg>-Xep:LiteEnumValueOf:OFF</arg>
+                <arg>-Xep:LiteProtoToString:OFF</arg> <arg>-Xep:MemoizeConstantVisitorStateLookups:OFF</arg> <arg>-Xep:MisformattedTestData:OFF</arg>
+                <arg>-Xep:MislabeledAndroidString:OFF</arg> <arg>-Xep:MisplacedScopeAnnotations:OFF</arg> <arg>-Xep:MissingRefasterAnnotation:OFF</arg>
+                <arg>-Xep:MissingTestCall:OFF</arg> <arg>-Xep:MockIllegalThrows:OFF</arg> <arg>-Xep:MockNotUsedInProduction:OFF</arg>
+                <arg>-Xep:MockitoUsage:OFF</arg> <arg>-Xep:MoreThanOneInjectableConstructor:OFF</arg>
+                <arg>-Xep:OverlappingQualifierAndScopeAnnotation:OFF</arg> <arg>-Xep:OverridesGuiceInjectableMethod:OFF</arg>
+                <arg>-Xep:OverridesJavaxInjectableMethod:OFF</arg> <arg>-Xep:ParcelableCreator:OFF</arg> <arg>-Xep:PreferInstanceofOverGetKind:OFF</arg>
+                <arg>-Xep:PrivateSecurityContractProtoAccess:OFF</arg> <arg>-Xep:ProtoTruthMixedDescriptors:OFF</arg>
+                <arg>-Xep:ProvidesMethodOutsideOfModule:OFF</arg> <arg>-Xep:QualifierOrScopeOnInjectMethod:OFF</arg>
+                <arg>-Xep:RectIntersectReturnValueIgnored:OFF</arg> <arg>-Xep:RestrictedApi:OFF</arg> <arg>-Xep:RobolectricShadowDirectlyOn:OFF</arg>
+                <arg>-Xep:RuleNotRun:OFF</arg> <arg>-Xep:RxReturnValueIgnored:OFF</arg> <arg>-Xep:StaticMockMember:OFF</arg>
+                <arg>-Xep:SwigMemoryLeak:OFF</arg> <arg>-Xep:TestParametersNotInitialized:OFF</arg> <arg>-Xep:TheoryButNoTheories:OFF</arg>
+                <arg>-Xep:TreeToString:OFF</arg> <arg>-Xep:TruthAssertExpected:OFF</arg> <arg>-Xep:TruthConstantAsserts:OFF</arg>
+                <arg>-Xep:TruthGetOrDefault:OFF</arg> <arg>-Xep:TruthIncompatibleType:OFF</arg> <arg>-Xep:UnnecessaryMethodInvocationMatcher:OFF</arg>
+                <arg>-Xep:UseBinds:OFF</arg> <arg>-Xep:WakelockReleasedDangerously:OFF</arg>
+              </compilerArgs>
+              <!-- Loads Error Prone once. As a plugin of javac, it is loaded and warmed up again for each of 25 compilations. -->
+              <compilerId>javac-with-errorprone</compilerId>
+            </configuration>
+            <dependencies>
+              <dependency>
+                <groupId>org.codehaus.plexus</groupId>
+                <artifactId>plexus-compiler-javac-errorprone</artifactId>
+                <version>${plexus-compiler.version}</version>
+              </dependency>
+              <dependency>
+                <groupId>com.google.errorprone</groupId>
+                <artifactId>error_prone_core</artifactId>
+                <version>${errorprone.version}</version>
+              </dependency>
+            </dependencies>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- -Dbuilt keeps the shaded jar and the archive of the last build. Their plugins would make them again. -->
+      <id>built</id>
+      <activation>
+        <property>
+          <name>built</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <properties>
+        <distribution.phase>none</distribution.phase>
+      </properties>
     </profile>
   </profiles>
 </project>

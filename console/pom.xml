@@ -12,10 +12,6 @@
   <name>Taffrail: console</name>
   <description>Web console: a client of a cluster that serves pages</description>
 
-  <properties>
-    <maven.main.skip>${built}</maven.main.skip> <!-- jte rewrites its sources in each build -->
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
@@ -72,11 +68,50 @@
           <sourceDirectory>${project.basedir}/src/main/jte</sourceDirectory>
           <contentType>Html</contentType>
           <packageName>io.taffrail.console.templates</packageName>
+          <targetDirectory>${project.build.directory}/jte</targetDirectory>
         </configuration>
         <executions>
           <execution>
             <phase>generate-sources</phase>
             <goals><goal>generate</goal></goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- jte rewrites its files in each build, which would compile this module and all above it again. A copy is
+             written only if its content has changed. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-resources-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>changed-templates</id>
+            <phase>process-sources</phase>
+            <goals>
+              <goal>copy-resources</goal>
+            </goals>
+            <configuration>
+              <outputDirectory>${project.build.directory}/generated-sources/jte</outputDirectory>
+              <resources>
+                <resource>
+                  <directory>${project.build.directory}/jte</directory>
+                </resource>
+              </resources>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <compileSourceRoot>${project.build.sourceDirectory}</compileSourceRoot>
+                <compileSourceRoot>${project.build.directory}/generated-sources/jte</compileSourceRoot>
+              </compileSourceRoots>
+            </configuration>
           </execution>
         </executions>
       </plugin>

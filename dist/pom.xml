@@ -36,7 +36,7 @@
         <executions>
           <execution>
             <id>notice</id>
-            <phase>prepare-package</phase>
+            <phase>${distribution.phase}</phase>
             <goals>
               <goal>add-third-party</goal>
             </goals>
@@ -59,12 +59,11 @@
         <executions>
           <execution>
             <id>package</id>
-            <phase>package</phase>
+            <phase>${distribution.phase}</phase>
             <goals>
               <goal>single</goal>
             </goals>
             <configuration>
-              <skipAssembly>${built}</skipAssembly>
               <descriptors>
                 <descriptor>src/main/package.xml</descriptor>
               </descriptors>

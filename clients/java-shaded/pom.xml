@@ -13,10 +13,6 @@
   <name>Taffrail: client-shaded</name>
   <description>Java client with private copies of gRPC, protobuf and Netty, for applications that use other versions</description>
 
-  <properties>
-    <jar.phase>package</jar.phase>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
@@ -48,7 +44,7 @@
         <executions>
           <execution>
             <id>default-jar</id>
-            <phase>${jar.phase}</phase>
+            <phase>${distribution.phase}</phase>
           </execution>
         </executions>
       </plugin>
@@ -58,7 +54,7 @@
         <version>${maven-shade-plugin.version}</version>
         <executions>
           <execution>
-            <phase>${jar.phase}</phase>
+            <phase>${distribution.phase}</phase>
             <goals>
               <goal>shade</goal>
             </goals>
@@ -139,22 +135,23 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- The default execution would run before the jar is built, if that happens in the same phase. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-install-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-install</id>
+            <phase>none</phase>
+          </execution>
+          <execution>
+            <id>after-shade</id>
+            <goals>
+              <goal>install</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <!-- Keeps the jar of the last build. -->
-      <id>built</id>
-      <activation>
-        <property>
-          <name>built</name>
-          <value>true</value>
-        </property>
-      </activation>
-      <properties>
-        <jar.phase>none</jar.phase>
-      </properties>
-    </profile>
-  </profiles>
 </project>
