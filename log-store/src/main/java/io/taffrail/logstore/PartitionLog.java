@@ -5,10 +5,7 @@ import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.DamagedRange;
-import io.taffrail.logstore.recovery.JournalState;
-import io.taffrail.logstore.recovery.LogRecovery;
 import io.taffrail.logstore.recovery.ProducerRecovery;
 import io.taffrail.logstore.recovery.RecoveredLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
@@ -112,56 +109,22 @@ public final class PartitionLog implements AutoCloseable {
             LogConfig config,
             OptionalLong cleanEndOffset)
             throws IOException {
-        FencedFiles fence = new FencedFiles(environment.files());
-        PatientFiles files = new PatientFiles(fence);
-        if (!files.exists(directory.resolve(Checkpoint.FILE_NAME))) {
-            // The directory exists already if an earlier opening stopped right after this.
-            files.createDirectories(directory);
-            files.syncDirectory(directory.toAbsolutePath().getParent());
-        }
-        LogDirectories.requireIdentity(files, directory, partition);
-        SegmentContext context =
-                new SegmentContext(
-                        files,
-                        directory,
-                        partition,
-                        config.timestampType(),
-                        config.indexIntervalBytes(),
-                        environment.producers().max(),
-                        environment.producers()::keepsAbortsOnDisk);
-        JournalState journal =
-                environment.journal().isPresent()
-                        ? environment.journal().get().beforeOpening(directory)
-                        : JournalState.NONE;
-        List<Path> names = files.list(directory);
-        RecoveredLog recovered =
-                LogRecovery.run(context, names, config.flush(), cleanEndOffset, journal);
-        if (names.stream().anyMatch(AbortFiles::isOne)) {
-            new AbortFiles(context)
-                    .truncateTo(recovered.segments(), recovered.producers().transactions());
-        }
-        recovered.producers().countIn(environment.producers(), environment.clock().wallMs());
-        PartitionLog log =
-                new PartitionLog(environment, fence, files, context, config, recovered, names);
+        RecoveredDirectory opened =
+                RecoveredDirectory.open(environment, directory, partition, config, cleanEndOffset);
+        PartitionLog log = new PartitionLog(environment, config, opened);
         log.aborts.update();
-        if (recovered.checkpoint().dependsOnJournal()) {
+        if (opened.log().checkpoint().dependsOnJournal()) {
             log.durability.continueInJournal();
         }
         return log;
     }
 
-    private PartitionLog(
-            LogEnvironment environment,
-            FencedFiles fence,
-            PatientFiles files,
-            SegmentContext context,
-            LogConfig config,
-            RecoveredLog recovered,
-            List<Path> names) {
+    private PartitionLog(LogEnvironment environment, LogConfig config, RecoveredDirectory opened) {
+        RecoveredLog recovered = opened.log();
         this.environment = environment;
-        this.fence = fence;
-        this.files = files;
-        this.context = context;
+        this.fence = opened.fence();
+        this.files = opened.files();
+        this.context = opened.context();
         this.config = config;
         this.validator = new BatchValidator(config.batchLimits());
         this.recoveryReport = recovered.report();
@@ -187,7 +150,7 @@ public final class PartitionLog implements AutoCloseable {
                         tail,
                         durability::copyToJournal);
         this.aborts = new AbortIndex(this, writer);
-        this.kept = new KeptEntries(this, names);
+        this.kept = new KeptEntries(this, opened.names());
         this.downtime = Downtime.before(environment.clock().wallMs(), recovered.segments());
         this.slices = new Slices(environment.clock(), this::findsDamage, this::reportUse);
         this.reader = new LogReader(this, context, slices);
