@@ -88,6 +88,7 @@ public final class PartitionLog implements AutoCloseable {
     private final AbortIndex aborts;
     private final KeptEntries kept;
     private final LogCheckpoints checkpoints;
+    private final LogChanges changes;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private volatile boolean suspicionReported; // and still on disk
@@ -164,6 +165,7 @@ public final class PartitionLog implements AutoCloseable {
                         new ChangeOutcome());
         this.checkpoints =
                 new LogCheckpoints(guard, files, durability.rounds(), segments, claims, tail);
+        this.changes = new LogChanges(this, guard, segments, durability, aborts);
     }
 
     // State
@@ -359,7 +361,8 @@ public final class PartitionLog implements AutoCloseable {
     private List<AppendResult> write(LeaderAppend append, OptionalLong expectedBaseOffset)
             throws IOException {
         while (true) {
-            List<AppendResult> results = changing(() -> writer.append(append, expectedBaseOffset));
+            List<AppendResult> results =
+                    changes.run(() -> writer.append(append, expectedBaseOffset));
             if (!append.hasUncheckedRetries()) {
                 return results;
             }
@@ -386,12 +389,12 @@ public final class PartitionLog implements AutoCloseable {
         if (refused.isPresent()) {
             return refused.get();
         }
-        return changing(() -> writer.append(append, from, epochBefore));
+        return changes.run(() -> writer.append(append, from, epochBefore));
     }
 
     /** Closes the active segment if it is older than {@code segment.ms}. Call this regularly. */
     public void rollIfTooOld() throws IOException {
-        changingInUpkeep(writer::rollIfTooOld);
+        changes.runInUpkeep(writer::rollIfTooOld);
     }
 
     /**
@@ -464,7 +467,7 @@ public final class PartitionLog implements AutoCloseable {
             throws IOException {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
-        return changing(
+        return changes.run(
                 () -> {
                     boolean holds =
                             openTransaction(id).map(open -> holds(open, share)).orElse(true);
@@ -520,7 +523,8 @@ public final class PartitionLog implements AutoCloseable {
         environment.listener().used(this);
     }
 
-    private void reportChange() {
+    /** Tells the checkpoints and the listener that the log has changed. */
+    void reportChange() {
         checkpoints.changed();
         listener().changed(this);
     }
@@ -728,10 +732,10 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void noteHighWatermark() throws IOException {
         if (suspicionReported) {
-            changingInUpkeep(this::clearReportedSuspicion);
+            changes.runInUpkeep(this::clearReportedSuspicion);
         }
         if (claims.hasUnnotedHighWatermark()) {
-            changingInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
+            changes.runInUpkeep(() -> claims.noteHighWatermark(durableEndOffset()));
         }
     }
 
@@ -755,7 +759,7 @@ public final class PartitionLog implements AutoCloseable {
         // Force the log first. Otherwise a power failure can leave a log start above the log end,
         // which recovery reports as lost records.
         durability.force(offset);
-        changing(() -> raiseLogStart(offset));
+        changes.run(() -> raiseLogStart(offset));
     }
 
     private void raiseLogStart(long offset) throws IOException {
@@ -786,7 +790,7 @@ public final class PartitionLog implements AutoCloseable {
             return;
         }
         if (durability.forceUnless(files::isWaiting, offset)) { // see advanceLogStart
-            changingInUpkeep(() -> raiseLogStart(offset));
+            changes.runInUpkeep(() -> raiseLogStart(offset));
         }
     }
 
@@ -991,7 +995,7 @@ public final class PartitionLog implements AutoCloseable {
      * then is the horizon durable.
      */
     void raiseTombstoneHorizon(long offset, long generation) throws IOException {
-        changingInUpkeep(
+        changes.runInUpkeep(
                 () -> {
                     requireGeneration(generation);
                     claims.raiseTombstoneHorizon(offset);
@@ -1015,7 +1019,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     void compactedTo(long endOffset, long generation) throws IOException {
-        changingInUpkeep(
+        changes.runInUpkeep(
                 () -> {
                     requireGeneration(generation);
                     claims.raiseCompactedEnd(endOffset);
@@ -1092,53 +1096,6 @@ public final class PartitionLog implements AutoCloseable {
             guard.unlock();
         }
         abandon();
-    }
-
-    private void changing(LogGuard.Change change) throws IOException {
-        changing(
-                () -> {
-                    change.run();
-                    return null;
-                });
-    }
-
-    private <T> T changing(LogGuard.Answer<T> change) throws IOException {
-        try {
-            return guard.changing(() -> forcingIfItRolls(change));
-        } finally {
-            reportChange();
-        }
-    }
-
-    /**
-     * Runs a change on the upkeep thread. It must not wait for a truncation that waits for a file
-     * descriptor, because the same thread writes the checkpoints that release descriptors.
-     */
-    private void changingInUpkeep(LogGuard.Change change) throws IOException {
-        List<Segment> before = segments.current();
-        try {
-            guard.changingInUpkeep(
-                    () ->
-                            forcingIfItRolls(
-                                    () -> {
-                                        change.run();
-                                        return null;
-                                    }));
-        } finally {
-            if (!before.equals(segments.current())) {
-                reportChange();
-            }
-        }
-    }
-
-    private <T> T forcingIfItRolls(LogGuard.Answer<T> change) throws IOException {
-        int before = segments.current().size();
-        T answer = change.get();
-        aborts.update();
-        if (segments.current().size() > before) {
-            durability.onRolled();
-        }
-        return answer;
     }
 
     private final class ChangeOutcome implements LogGuard.Owner {
