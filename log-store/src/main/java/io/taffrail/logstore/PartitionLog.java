@@ -28,15 +28,12 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Log of one partition on one replica's disk, and the entry point to this module.
@@ -70,9 +67,6 @@ public final class PartitionLog implements AutoCloseable {
     private final LogDurability durability;
     private final Optional<LogTail> tail;
 
-    /** Held inside the lock while the log end falls, so the high watermark cannot pass it. */
-    private final Object shortening = new Object();
-
     private final Object reconfiguring = new Object();
 
     /**
@@ -89,8 +83,8 @@ public final class PartitionLog implements AutoCloseable {
     private final KeptEntries kept;
     private final LogCheckpoints checkpoints;
     private final LogChanges changes;
+    private final LogShortening shortening;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
-    private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
     private volatile boolean suspicionReported; // and still on disk
 
     /**
@@ -166,6 +160,18 @@ public final class PartitionLog implements AutoCloseable {
         this.checkpoints =
                 new LogCheckpoints(guard, files, durability.rounds(), segments, claims, tail);
         this.changes = new LogChanges(this, guard, segments, durability, aborts);
+        this.shortening =
+                new LogShortening(
+                        this,
+                        files,
+                        guard,
+                        segments,
+                        claims,
+                        epochs,
+                        writer,
+                        durability,
+                        aborts,
+                        tail);
     }
 
     // State
@@ -716,10 +722,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void advanceHighWatermark(long offset) {
         long before = highWatermark();
-        synchronized (shortening) {
-            claims.raiseHighWatermark(Math.min(offset, logEndOffset()));
-            writer.producers().transactions().committed(highWatermark());
-        }
+        shortening.raiseHighWatermark(offset);
         if (highWatermark() != before) {
             reportChange();
         }
@@ -812,26 +815,7 @@ public final class PartitionLog implements AutoCloseable {
 
     long truncateTo(long offset, TruncationReason reason, LogSegments.Rescue rescue)
             throws IOException {
-        boolean free = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
-        List<DamagedRange> met = new ArrayList<>();
-        guard.exclusively(
-                free,
-                () -> {
-                    long floor = free ? logStartOffset() : highWatermark();
-                    if (offset < floor) {
-                        throw new IllegalArgumentException(
-                                "cannot truncate at offset %d, below the %s %d"
-                                        .formatted(
-                                                offset,
-                                                free ? "log start" : "high watermark",
-                                                floor));
-                    }
-                    if (offset < logEndOffset() || !damage().isEmpty()) {
-                        shorten(() -> cut(Math.min(offset, logEndOffset()), floor, rescue, met));
-                    }
-                });
-        met.forEach(this::foundDamage);
-        return logEndOffset();
+        return shortening.truncateTo(offset, reason, rescue);
     }
 
     /**
@@ -841,41 +825,6 @@ public final class PartitionLog implements AutoCloseable {
      */
     public long endIfTruncated(long offset) throws IOException {
         return segments.endIfCut(Math.min(offset, logEndOffset()));
-    }
-
-    private void shorten(LogGuard.Change change) throws IOException {
-        synchronized (shortening) {
-            tail.ifPresent(LogTail::clear);
-            truncations.incrementAndGet();
-            try {
-                files.patiently(
-                        context.directory(),
-                        () -> {
-                            change.run();
-                            aborts.truncated();
-                        });
-            } finally {
-                truncations.incrementAndGet();
-                reportChange();
-            }
-        }
-    }
-
-    private void cut(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
-            throws IOException {
-        segments.cut(offset, floor, durability::cutTo, rescue);
-        epochs.truncateFromEnd(logEndOffset());
-        epochs.persist();
-        writer.restoreProducers(
-                ProducerRecovery.atEnd(
-                        context,
-                        files.list(directory()),
-                        segments.current(),
-                        Set.of(),
-                        new ArrayList<>(),
-                        met));
-        context.files().syncDirectory(context.directory());
-        guard.forgetDamageFrom(logEndOffset());
     }
 
     /**
@@ -897,24 +846,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     void restartAt(RestartPoint leader, LogSegments.Rescue rescue) throws IOException {
-        long offset = leader.offset();
-        ProducerStates restarted =
-                ProducerSnapshot.decode(leader.producers(), offset, context.maxProducers());
-        guard.exclusively(true, () -> shorten(() -> restartAt(leader, restarted, rescue)));
-    }
-
-    private void restartAt(RestartPoint leader, ProducerStates restarted, LogSegments.Rescue rescue)
-            throws IOException {
-        long offset = leader.offset();
-        durability.cutAll();
-        segments.deleteAll(offset, restarted, rescue);
-        claims.restartAt(leader); // after a crash from here on, the log is empty and begins there
-        segments.beginAt(offset);
-        durability.restartedAt(offset);
-        writer.restoreProducers(restarted);
-        epochs.truncateFromEnd(0);
-        epochs.persist();
-        guard.forgetDamageFrom(0);
+        shortening.restartAt(leader, rescue);
     }
 
     /**
@@ -961,7 +893,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /** Returns a number that changes when the log is truncated or restarted. */
     long generation() {
-        return truncations.get();
+        return shortening.generation();
     }
 
     /** Throws if entries that were read in {@code generation} may have left the log. */
