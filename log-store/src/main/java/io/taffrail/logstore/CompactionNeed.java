@@ -38,7 +38,7 @@ public final class CompactionNeed {
 
     Input input() {
         return new Input(
-                log.compactableSegments(),
+                log.compactable().segments(),
                 log.config(),
                 log.generation(),
                 log.logStartOffset(),

@@ -54,6 +54,7 @@ import java.util.function.LongSupplier;
  */
 public final class LogCompactor {
     private final PartitionLog log;
+    private final CompactableLog compactable;
     private final SegmentContext context;
     private final int mapBytes;
     private final EntryRewriter rewriter;
@@ -103,6 +104,7 @@ public final class LogCompactor {
      */
     public LogCompactor(PartitionLog log, int mapBytes) {
         this.log = log;
+        this.compactable = log.compactable();
         this.context = log.context();
         this.mapBytes = mapBytes;
         this.rewriter =
@@ -160,7 +162,7 @@ public final class LogCompactor {
             if (!rewriteAll(groups(segments, pass.mappedEndOffset), pass)) {
                 return;
             }
-            log.compactedTo(pass.mappedEndOffset, pass.generation);
+            compactable.compactedTo(pass.mappedEndOffset, pass.generation);
         }
         log.compactionNeed()
                 .completed(new CompactionNeed.Pass(input, pass.youngUntilMs, pass.heldOffset));
@@ -347,7 +349,7 @@ public final class LogCompactor {
             return whole;
         }
         if (pass.highestTombstoneDropped >= 0) {
-            log.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1, pass.generation);
+            compactable.raiseTombstoneHorizon(pass.highestTombstoneDropped + 1, pass.generation);
         }
         // After the horizon was raised, which restarts any replica that subscribes from now on.
         if (pass.highestMarkerDropped >= base
@@ -355,7 +357,7 @@ public final class LogCompactor {
             swap.abandon();
             return false;
         }
-        return log.replace(group, swap, pass.generation);
+        return compactable.replace(group, swap, pass.generation);
     }
 
     private SegmentSummary write(LogFile file, ByteBuffer entry, SegmentSummary before)

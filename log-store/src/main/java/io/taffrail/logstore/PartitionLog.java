@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
-import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
@@ -84,6 +83,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogCheckpoints checkpoints;
     private final LogChanges changes;
     private final LogShortening shortening;
+    private final CompactableLog compactable;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private volatile boolean suspicionReported; // and still on disk
 
@@ -172,6 +172,8 @@ public final class PartitionLog implements AutoCloseable {
                         durability,
                         aborts,
                         tail);
+        this.compactable =
+                new CompactableLog(this, guard, changes, segments, claims, durability.rounds());
     }
 
     // State
@@ -447,7 +449,7 @@ public final class PartitionLog implements AutoCloseable {
         return aborts.visibility(highWatermark);
     }
 
-    private long stableOffset() {
+    long stableOffset() {
         return visibility(highWatermark()).endOffset();
     }
 
@@ -868,45 +870,32 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
+    // Compaction
+
+    /** Returns the offset below which everything was compacted. */
+    public long compactedEndOffset() {
+        return claims.compactedEndOffset();
+    }
+
     /** Returns the object that knows when a {@link LogCompactor} has work in this log. */
     public CompactionNeed compactionNeed() {
         return compactionNeed;
     }
 
-    // Methods for LogCompactor
+    /** Returns what a {@link LogCompactor} may read and change in this log. */
+    CompactableLog compactable() {
+        return compactable;
+    }
+
+    // For other classes of this package
 
     SegmentContext context() {
         return context;
     }
 
-    /**
-     * Returns the closed segments that lie wholly below the stable offset. Leaves out those that a
-     * replay of the journal would write to, because compaction moves their entries.
-     */
-    List<Segment> compactableSegments() {
-        List<Segment> all = segments.current();
-        long endOffset = Math.min(stableOffset(), claims.replayStartOffset());
-        return all.subList(0, all.size() - 1).stream()
-                .filter(segment -> segment.endOffset() <= endOffset)
-                .toList();
-    }
-
     /** Returns a number that changes when the log is truncated or restarted. */
     long generation() {
         return shortening.generation();
-    }
-
-    /** Throws if entries that were read in {@code generation} may have left the log. */
-    void requireGeneration(long generation) throws LogFailedException {
-        if (generation != generation()) {
-            throw new LogFailedException(
-                    directory() + " was truncated during its compaction", null);
-        }
-    }
-
-    /** Returns the offset below which everything was compacted. */
-    public long compactedEndOffset() {
-        return claims.compactedEndOffset();
     }
 
     /**
@@ -920,44 +909,6 @@ public final class PartitionLog implements AutoCloseable {
         } finally {
             guard.unlock();
         }
-    }
-
-    /**
-     * Raises the tombstone horizon. Must return before the tombstones are removed, because only
-     * then is the horizon durable.
-     */
-    void raiseTombstoneHorizon(long offset, long generation) throws IOException {
-        changes.runInUpkeep(
-                () -> {
-                    requireGeneration(generation);
-                    claims.raiseTombstoneHorizon(offset);
-                });
-    }
-
-    /**
-     * Replaces segments with the one that compaction made of them. Returns false if one has left
-     * the log.
-     */
-    boolean replace(List<Segment> originals, CompactionSwap swap, long generation)
-            throws IOException {
-        return guard.changingInUpkeep(
-                        () -> {
-                            requireGeneration(generation);
-                            Optional<Segment> replacement = segments.replace(originals, swap);
-                            reportChange();
-                            return replacement;
-                        })
-                .isPresent();
-    }
-
-    void compactedTo(long endOffset, long generation) throws IOException {
-        changes.runInUpkeep(
-                () -> {
-                    requireGeneration(generation);
-                    claims.raiseCompactedEnd(endOffset);
-                    segments.deleteMergedSnapshots(
-                            Math.min(endOffset, durability.rounds().durableEndOffset()));
-                });
     }
 
     // Closing

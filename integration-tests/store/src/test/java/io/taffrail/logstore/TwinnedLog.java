@@ -535,7 +535,7 @@ final class TwinnedLog {
                         .formatted(tombstoneEnd, narrow ? ", few keys at once" : ""));
         long bound = Math.min(newestBase(), twin.highWatermark);
         long compactable =
-                log.compactableSegments().stream().mapToLong(Segment::endOffset).max().orElse(0);
+                log.compactable().segments().stream().mapToLong(Segment::endOffset).max().orElse(0);
         long before = log.compactedEndOffset();
         LogCompactor.Result result =
                 new LogCompactor(log, narrow ? 1 : 1 << 14).run(clock.wallMs(), tombstoneEnd);

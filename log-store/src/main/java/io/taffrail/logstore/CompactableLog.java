@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.compaction.CompactionSwap;
+import io.taffrail.logstore.segment.Segment;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The steps of a {@link LogCompactor} that need the inside of a log: which segments it may rewrite,
+ * and the changes that store its result. Each change takes the {@link PartitionLog#generation} in
+ * which the pass began, and fails if the log was truncated since. Thread-safe.
+ */
+final class CompactableLog {
+    private final PartitionLog log;
+    private final LogGuard guard;
+    private final LogChanges changes;
+    private final LogSegments segments;
+    private final LogClaims claims;
+    private final GroupCommit groupCommit;
+
+    CompactableLog(
+            PartitionLog log,
+            LogGuard guard,
+            LogChanges changes,
+            LogSegments segments,
+            LogClaims claims,
+            GroupCommit groupCommit) {
+        this.log = log;
+        this.guard = guard;
+        this.changes = changes;
+        this.segments = segments;
+        this.claims = claims;
+        this.groupCommit = groupCommit;
+    }
+
+    /**
+     * Returns the closed segments that lie wholly below the stable offset. Leaves out those that a
+     * replay of the journal would write to, because compaction moves their entries.
+     */
+    List<Segment> segments() {
+        List<Segment> all = segments.current();
+        long endOffset = Math.min(log.stableOffset(), claims.replayStartOffset());
+        return all.subList(0, all.size() - 1).stream()
+                .filter(segment -> segment.endOffset() <= endOffset)
+                .toList();
+    }
+
+    /**
+     * Raises the tombstone horizon. Must return before the tombstones are removed, because only
+     * then is the horizon durable.
+     */
+    void raiseTombstoneHorizon(long offset, long generation) throws IOException {
+        changes.runInUpkeep(
+                () -> {
+                    requireGeneration(generation);
+                    claims.raiseTombstoneHorizon(offset);
+                });
+    }
+
+    /**
+     * Replaces segments with the one that compaction made of them. Returns false if one has left
+     * the log.
+     */
+    boolean replace(List<Segment> originals, CompactionSwap swap, long generation)
+            throws IOException {
+        return guard.changingInUpkeep(
+                        () -> {
+                            requireGeneration(generation);
+                            Optional<Segment> replacement = segments.replace(originals, swap);
+                            log.reportChange();
+                            return replacement;
+                        })
+                .isPresent();
+    }
+
+    void compactedTo(long endOffset, long generation) throws IOException {
+        changes.runInUpkeep(
+                () -> {
+                    requireGeneration(generation);
+                    claims.raiseCompactedEnd(endOffset);
+                    segments.deleteMergedSnapshots(
+                            Math.min(endOffset, groupCommit.durableEndOffset()));
+                });
+    }
+
+    /** Throws if entries that were read in {@code generation} may have left the log. */
+    private void requireGeneration(long generation) throws LogFailedException {
+        if (generation != log.generation()) {
+            throw new LogFailedException(
+                    log.directory() + " was truncated during its compaction", null);
+        }
+    }
+}
