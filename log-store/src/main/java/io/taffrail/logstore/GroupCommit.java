@@ -93,6 +93,16 @@ final class GroupCommit {
     }
 
     /**
+     * Returns whether {@link #durableEndOffset} includes all that rounds have forced. A round that
+     * is running, or has failed after its fsync, may have forced more.
+     */
+    boolean isSettled() {
+        synchronized (lock) {
+            return !running && failure == null;
+        }
+    }
+
+    /**
      * Returns a future that completes when everything below {@code endOffset} is durable. It fails
      * if that can no longer happen.
      */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.recovery.Checkpoint;
@@ -271,5 +273,57 @@ final class LogClaims {
     /** Returns whether the high watermark is above the stored one. Needs no lock. */
     boolean hasUnnotedHighWatermark() {
         return highWatermark > fsyncedEnd.highWatermark();
+    }
+
+    // Invariants. The caller holds the log's lock, so claims can only rise during a check. That is
+    // why each comparison reads its lower side first.
+
+    /** Checks what holds even if the log is damaged or has failed. */
+    void checkInvariants() {
+        Checkpoint now = stored;
+        atMost("log start", logStartOffset, "high watermark", highWatermark);
+        atMost(
+                "stored high watermark",
+                now.highWatermark(),
+                "stored recovery point",
+                now.recoveryPoint());
+    }
+
+    /**
+     * Checks that no claim promises more than an intact log has, and no file more than the memory.
+     */
+    void checkAgainst(long logEndOffset, GroupCommit rounds) {
+        atMost("high watermark", highWatermark, "log end", logEndOffset);
+        atMost("recovery point", recoveryPoint, "log end", logEndOffset);
+        // Not the high watermark, which a crash can set back below the compacted end.
+        atMost("compacted end", compactedEndOffset, "log end", logEndOffset);
+
+        Checkpoint now = stored;
+        check(
+                now.logStartOffset() == logStartOffset,
+                "stored log start %d != log start %d",
+                now.logStartOffset(),
+                logStartOffset);
+        atMost("stored recovery point", now.recoveryPoint(), "recovery point", recoveryPoint);
+        atMost("stored high watermark", now.highWatermark(), "high watermark", highWatermark);
+        atMost("noted high watermark", fsyncedEnd.highWatermark(), "high watermark", highWatermark);
+        atMost("stored horizon", now.tombstoneHorizon(), "tombstone horizon", tombstoneHorizon);
+        atMost(
+                "stored compacted end",
+                now.compactedEndOffset(),
+                "compacted end",
+                compactedEndOffset);
+
+        // Otherwise recovery would report lost records after a power failure (P17).
+        atMost("log start", logStartOffset, "forced end", rounds.durableEndOffset());
+        atMost("fsynced-end", fsyncedEnd.offset(), "forced end", rounds.durableEndOffset());
+        if (rounds.isSettled()) { // a round stores the recovery point before it reports its end
+            long forcedEnd = rounds.durableEndOffset();
+            atMost("stored recovery point", now.recoveryPoint(), "forced end", forcedEnd);
+        }
+    }
+
+    private static void atMost(String name, long offset, String limitName, long limit) {
+        check(offset <= limit, "%s %d > %s %d", name, offset, limitName, limit);
     }
 }

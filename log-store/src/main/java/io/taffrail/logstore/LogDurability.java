@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.journal.Journal;
@@ -90,6 +92,15 @@ final class LogDurability {
         }
         long copied = copies.isPresent() ? copies.get().durableEndOffset() : 0;
         return Math.max(copied, groupCommit.durableEndOffset());
+    }
+
+    /** Checks that neither rounds nor copies reach beyond the log end. Needs the lock. */
+    void checkInvariants() {
+        long logEnd = segments.endOffset();
+        long forcedEnd = groupCommit.durableEndOffset();
+        long copiedEnd = copies.map(JournalCopies::durableEndOffset).orElse(0L);
+        check(forcedEnd <= logEnd, "forced end %d > log end %d", forcedEnd, logEnd);
+        check(copiedEnd <= logEnd, "end of copies %d > log end %d", copiedEnd, logEnd);
     }
 
     // Waiting

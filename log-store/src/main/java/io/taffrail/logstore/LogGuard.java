@@ -87,6 +87,11 @@ final class LogGuard {
         lock.lock();
     }
 
+    /** Takes the lock if no thread holds it, not even the caller. Returns whether it did. */
+    boolean tryLockBetweenChanges() {
+        return !lock.isHeldByCurrentThread() && lock.tryLock();
+    }
+
     void unlock() {
         lock.unlock();
     }
@@ -241,6 +246,12 @@ final class LogGuard {
 
     boolean isOpen() {
         return closed == null && !awaitsRepair;
+    }
+
+    /** Returns whether the log has had no I/O error and awaits no repair. It may be closed. */
+    boolean isIntact() {
+        Closed now = closed;
+        return (now == null || now.cause == null) && !awaitsRepair;
     }
 
     void requireOpen() throws LogFailedException {

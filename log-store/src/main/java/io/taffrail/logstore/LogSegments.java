@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.files.Directory;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
@@ -48,6 +50,36 @@ final class LogSegments {
 
     long endOffset() {
         return active().endOffset();
+    }
+
+    /** Checks what holds even if the log is damaged or has failed. */
+    void checkInvariants() {
+        check(!current.isEmpty(), "the log has no segment");
+        long previousBase = -1;
+        for (Segment segment : current) {
+            long base = segment.baseOffset();
+            long end = segment.endOffset();
+            check(previousBase < base, "segment %d follows segment %d", base, previousBase);
+            check(base <= end, "segment %d ends at %d", base, end);
+            previousBase = base;
+        }
+        check(
+                unforced.isEmpty() || directoryUnforced,
+                "a segment was closed, but the next round would not force the directory");
+    }
+
+    /**
+     * Checks that the segments of an intact log cover the offsets from {@code logStartOffset} on,
+     * without gap or overlap.
+     */
+    void checkCoverage(long logStartOffset) {
+        long next = current.get(0).baseOffset();
+        check(next <= logStartOffset, "first segment %d > log start %d", next, logStartOffset);
+        for (Segment segment : current) {
+            long base = segment.baseOffset();
+            check(base == next, "segment %d follows one that ends at %d", base, next);
+            next = segment.endOffset();
+        }
     }
 
     // Adding segments

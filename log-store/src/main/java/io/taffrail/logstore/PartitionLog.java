@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
@@ -12,6 +14,7 @@ import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.segment.SegmentSummary;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
@@ -38,7 +41,7 @@ import java.util.concurrent.CompletableFuture;
  * Log of one partition on one replica's disk, and the entry point to this module.
  *
  * <p>Invariants: log start ≤ high watermark ≤ log end, and durable end ≤ log end. The log start may
- * lie inside a segment.
+ * lie inside a segment. {@link #checkInvariants} checks them, and names the exceptions.
  *
  * <p><b>Threads.</b> Thread-safe. Changes take one lock. They hold it during an fsync only if the
  * method's comment says that it blocks. Reads take no lock. Threads that call this class must not
@@ -324,6 +327,50 @@ public final class PartitionLog implements AutoCloseable {
      */
     public Optional<OffsetAndEpoch> endOfEpoch(int epoch) {
         return epochs.endOf(epoch, logEndOffset());
+    }
+
+    /**
+     * Checks that the offsets, segments and leader epochs of this log agree with each other.
+     * Simulations call it after every step. It uses only memory and changes nothing. Any thread may
+     * call it at any time, also after closing.
+     *
+     * <p>It checks nothing while a change holds the lock. It checks less in a log that has failed,
+     * because the change may have stopped halfway, and in one that was opened with damage and is
+     * not repaired yet, because that may end below its log start.
+     *
+     * @throws io.taffrail.model.BrokenInvariantException if they do not agree, which is a bug
+     */
+    public void checkInvariants() {
+        if (!guard.tryLockBetweenChanges()) {
+            return;
+        }
+        try {
+            segments.checkInvariants();
+            claims.checkInvariants();
+            if (guard.isIntact()) {
+                segments.checkCoverage(logStartOffset());
+                claims.checkAgainst(logEndOffset(), durability.rounds());
+                durability.checkInvariants();
+                checkEpochs();
+            }
+        } finally {
+            guard.unlock();
+        }
+    }
+
+    private void checkEpochs() {
+        OptionalInt latest = latestEpoch();
+        check(
+                latest.equals(epochOf(logEndOffset())),
+                "leader epoch %d begins above the log end %d",
+                latest.orElse(-1),
+                logEndOffset());
+        SegmentSummary active = segments.active().summary();
+        check(
+                active.entries() == 0 || latest.equals(OptionalInt.of(active.lastEpoch())),
+                "latest leader epoch %d != epoch of the last entry %d",
+                latest.orElse(-1),
+                active.lastEpoch());
     }
 
     // Appending

@@ -89,7 +89,7 @@ record CrashRun(CrashScript script, long operation, StopMode mode, Optional<Powe
         LogLife life = life(script, seed(), lies);
         life.disk.stopAt(operation, mode);
         try {
-            script.run(life);
+            runAndCheck(life);
         } catch (IOException e) {
             if (!life.disk.isPowerOff()) {
                 throw failure(life, e, " while it ran");
@@ -99,6 +99,17 @@ record CrashRun(CrashScript script, long operation, StopMode mode, Optional<Powe
         }
         crash(life);
         return life;
+    }
+
+    /** Runs the script, and checks the log also if the disk has stopped it halfway. */
+    private void runAndCheck(LogLife life) throws IOException {
+        try {
+            script.run(life);
+        } finally {
+            if (life.log != null) {
+                life.log.checkInvariants();
+            }
+        }
     }
 
     private void crash(LogLife life) {

@@ -209,6 +209,7 @@ final class CrashVerdict {
         long from = log.damage().get(0).fromOffset();
         log.truncateTo(from, TruncationReason.OUT_OF_ISR_AND_ELR);
         assertThat(log.damage()).isEmpty();
+        log.checkInvariants();
         assertThat(log.logEndOffset()).isEqualTo(from);
         return LogContents.readAll(log);
     }

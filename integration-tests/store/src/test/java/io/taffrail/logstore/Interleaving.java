@@ -19,6 +19,7 @@ final class Interleaving extends ForwardingFileSystem {
     private final Thread own = Thread.currentThread();
     private int countdown;
     private Runnable rival;
+    private Runnable check = () -> {};
 
     Interleaving(FileSystem files) {
         super(files);
@@ -30,6 +31,11 @@ final class Interleaving extends ForwardingFileSystem {
         rival = task;
     }
 
+    /** Sets a check, which the test's thread runs before each of its operations from now. */
+    void checkBeforeEach(Runnable task) {
+        check = task;
+    }
+
     /** Cancels the rival. Returns whether it was started before. */
     boolean end() {
         boolean started = countdown <= 0;
@@ -38,7 +44,11 @@ final class Interleaving extends ForwardingFileSystem {
     }
 
     private void operation() {
-        if (Thread.currentThread() == own && --countdown == 0) {
+        if (Thread.currentThread() != own) {
+            return;
+        }
+        check.run();
+        if (--countdown == 0) {
             Thread thread = new Thread(rival, "rival");
             thread.setDaemon(true);
             thread.start();

@@ -72,6 +72,7 @@ final class JournalWorkload {
             if (!disk.isPowerOff()) {
                 throw e;
             }
+            checkInvariants();
         }
     }
 
@@ -79,6 +80,19 @@ final class JournalWorkload {
         node = new JournaledNode(files, JOURNAL_BYTES);
         for (Model model : models) {
             model.log = node.open(model.number, CONFIG, model);
+        }
+        checkInvariants();
+    }
+
+    /** Checks the journal and the logs, as far as the disk has let them start. */
+    private void checkInvariants() {
+        if (node != null) {
+            node.journal.checkInvariants();
+        }
+        for (Model model : models) {
+            if (model.log != null) {
+                model.log.checkInvariants();
+            }
         }
     }
 
@@ -93,8 +107,10 @@ final class JournalWorkload {
             case 10 -> stopAndStart();
             default -> append(model);
         }
+        checkInvariants();
         for (int tasks = random.nextInt(4); tasks > 0; tasks--) {
             node.runOne();
+            checkInvariants();
         }
     }
 

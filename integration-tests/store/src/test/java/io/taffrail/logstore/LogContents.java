@@ -55,8 +55,12 @@ final class LogContents {
         }
     }
 
-    /** Checks that the log start, high watermark, durable end and log end are in order. */
+    /**
+     * Checks the log's invariants, and that the log start, high watermark, durable end and log end
+     * are in order even if it is damaged.
+     */
     static void checkMarks(PartitionLog log) {
+        log.checkInvariants();
         assertThat(log.highWatermark())
                 .as(() -> "high watermark of " + of(log))
                 .isBetween(log.logStartOffset(), log.logEndOffset());

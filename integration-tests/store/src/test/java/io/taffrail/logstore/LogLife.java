@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Log on a simulated disk, with the results that its owner received. Each step first notes what it
  * may change, then acts, then notes what was acknowledged. So {@link CrashVerdict} knows for every
- * step what must be there after a power cut, and what may be.
+ * step what must be there after a power cut, and what may be. Each step ends with a check of the
+ * log's invariants.
  */
 final class LogLife {
     static final Path DIRECTORY = Path.of("/data/logs").resolve(PARTITION.directoryName());
@@ -93,6 +94,7 @@ final class LogLife {
     void open() throws IOException {
         log = openLog();
         cleanEnd = OptionalLong.empty();
+        log.checkInvariants();
     }
 
     long end() {
@@ -128,6 +130,7 @@ final class LogLife {
         assertThat(results).hasSameSizeAs(batches).allMatch(Appended.class::isInstance);
         assertThat(log.logEndOffset()).isEqualTo(end());
         writtenEnd = end();
+        log.checkInvariants();
     }
 
     /**
@@ -150,6 +153,7 @@ final class LogLife {
         assertThat(log.appendAsFollower(Entry.run(run), from, epochBefore))
                 .isEqualTo(new FollowerAppendResult.Appended(end()));
         writtenEnd = end();
+        log.checkInvariants();
     }
 
     void acknowledge() throws IOException {
@@ -159,6 +163,7 @@ final class LogLife {
             assertThat(log.durableEndOffset()).isGreaterThanOrEqualTo(end);
             acknowledgedEnd = Math.max(acknowledgedEnd, end);
         }
+        log.checkInvariants();
     }
 
     void acknowledgeLater() {
@@ -169,12 +174,14 @@ final class LogLife {
                 && !durable.isCompletedExceptionally()) {
             acknowledgedEnd = Math.max(acknowledgedEnd, end);
         }
+        log.checkInvariants();
     }
 
     void flush() throws IOException {
         long end = log.logEndOffset();
         log.flush();
         acknowledgedEnd = Math.max(acknowledgedEnd, end);
+        log.checkInvariants();
     }
 
     void nextEpoch() {
@@ -187,6 +194,7 @@ final class LogLife {
         highestWatermark = Math.max(highestWatermark, offset);
         log.advanceHighWatermark(offset);
         assertThat(log.highWatermark()).isGreaterThanOrEqualTo(Math.min(offset, end()));
+        log.checkInvariants();
     }
 
     void logStart(long offset) throws IOException {
@@ -194,6 +202,7 @@ final class LogLife {
         log.advanceLogStart(offset);
         acknowledgedStart = Math.max(acknowledgedStart, offset);
         assertThat(log.logStartOffset()).isEqualTo(acknowledgedStart);
+        log.checkInvariants();
     }
 
     void retain() throws IOException {
@@ -201,6 +210,7 @@ final class LogLife {
         log.retain(clock.wallMs());
         attemptedStart = log.logStartOffset();
         acknowledgedStart = attemptedStart;
+        log.checkInvariants();
     }
 
     /** Lends an entry to a socket, so that a truncation below it replaces its segment (P26). */
@@ -226,6 +236,7 @@ final class LogLife {
         highestWatermark = Math.min(highestWatermark, end());
         compactionBegunBelow = Math.min(compactionBegunBelow, end());
         writtenEnd = end();
+        log.checkInvariants();
     }
 
     /**
@@ -249,6 +260,7 @@ final class LogLife {
         writtenEnd = offset;
         highestWatermark = offset;
         compactionBegunBelow = 0;
+        log.checkInvariants();
     }
 
     /** Forgets everything before a restart. */
@@ -263,15 +275,18 @@ final class LogLife {
     void compact(long tombstoneEnd) throws IOException {
         compactionBegunBelow = Math.max(compactionBegunBelow, log.highWatermark());
         new LogCompactor(log, 1 << 14).run(clock.wallMs(), tombstoneEnd);
+        log.checkInvariants();
     }
 
     void checkpoint() throws IOException {
         log.checkpoint();
+        log.checkInvariants();
     }
 
     void age(Duration time) throws IOException {
         clock.advance(time);
         log.rollIfTooOld();
+        log.checkInvariants();
     }
 
     void close() throws IOException {
@@ -279,6 +294,7 @@ final class LogLife {
         assertThat(disk.openHandles()).as("open: %s", disk.openPaths()).isZero();
         acknowledgedEnd = Math.max(acknowledgedEnd, end());
         cleanEnd = OptionalLong.of(end()); // the mark is in another file, which is durable
+        log.checkInvariants();
     }
 
     /** Kills the process and opens the log again. The machine keeps running. */

@@ -67,6 +67,11 @@ final class LogRace implements LogListener {
         log = node.open(0, CONFIG, this);
     }
 
+    private void checkInvariants() {
+        log.checkInvariants();
+        node.journal.checkInvariants();
+    }
+
     /** Runs and checks the race. Returns false if the work has no {@code nth} operation. */
     boolean run(Work work, Rival rival, int nth) throws Exception {
         LogGuard.Change step = prepare(work);
@@ -74,8 +79,10 @@ final class LogRace implements LogListener {
                 new FutureTask<>(
                         () -> {
                             act(rival);
+                            checkInvariants();
                             return null;
                         });
+        files.checkBeforeEach(this::checkInvariants);
         files.runBefore(nth, other);
         try {
             step.run();
@@ -87,11 +94,14 @@ final class LogRace implements LogListener {
         boolean raced = files.end();
         if (raced) {
             other.get(30, TimeUnit.SECONDS);
+            checkInvariants();
             node.runAll();
+            checkInvariants();
             judge(rival);
         }
         log.abandon();
         node.journal.close();
+        checkInvariants();
         return raced;
     }
 
@@ -203,6 +213,7 @@ final class LogRace implements LogListener {
         }
         log.close();
         try (PartitionLog again = node.open(0, CONFIG, this)) {
+            again.checkInvariants();
             assertThat(again.recoveryReport().outcome()).isEqualTo(RecoveryReport.Outcome.CLEAN);
             List<String> found =
                     LogContents.readAll(again).stream()

@@ -86,7 +86,10 @@ final class StoredLog {
                         Runnable::run,
                         new DiskReserve(disk, DIRECTORY.getParent(), clock, 0),
                         listener);
-        return PartitionLog.open(environment, DIRECTORY, PARTITION, CONFIG, OptionalLong.empty());
+        PartitionLog log =
+                PartitionLog.open(environment, DIRECTORY, PARTITION, CONFIG, OptionalLong.empty());
+        log.checkInvariants();
+        return log;
     }
 
     long end() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
@@ -294,6 +296,51 @@ public final class Journal {
     /** Returns how long the round in progress has taken so far, or zero if there is none. */
     public Duration outstanding() {
         return rounds.outstanding();
+    }
+
+    /**
+     * Checks that first block ≤ durable end ≤ next block, that the waiting records would overwrite
+     * no needed block, and that the state agrees with them. Simulations call it after every step.
+     * Any thread may call it at any time. Never waits for the disk.
+     *
+     * @throws io.taffrail.model.BrokenInvariantException if one does not hold, which is a bug
+     */
+    public void checkInvariants() {
+        synchronized (lock) {
+            int bytes = waiting.stream().mapToInt(request -> request.record().bytes()).sum();
+            check(bytes == waitingBytes, "%d bytes wait, but %d are counted", bytes, waitingBytes);
+            check(bytes <= MAX_WAITING_BYTES, "%d bytes wait, too many for a round", bytes);
+            check(
+                    checkpointRuns || forcing == NO_FORCING,
+                    "logs are being forced, but no checkpoint runs");
+            // Closing empties the journal without waiting for its last round.
+            if (start != null && state != State.CLOSED) {
+                checkBlocks();
+            }
+        }
+    }
+
+    /** Checks the places in the ring. The caller holds {@link #lock}. */
+    private void checkBlocks() {
+        long first = start.first();
+        long end = next + Block.countFor(waitingBytes);
+        check(first <= durableEnd, "first block %d > durable end %d", first, durableEnd);
+        check(durableEnd <= next, "durable end %d > next block %d", durableEnd, next);
+        check(end <= start.limit(), "blocks up to %d would overwrite block %d", end, first);
+        // A replay ends at the blocks of a round that failed, and would miss all later rounds.
+        check(
+                state != State.RUNNING || roundRuns || durableEnd == next,
+                "the journal takes records, but blocks %d to %d were not written",
+                durableEnd,
+                next);
+        check(
+                !emptied || (end == first && holders.isEmpty()),
+                "the journal counts as empty, but has records");
+        check(
+                start.forcedBytes() <= forcedBytes,
+                "stored forced bytes %d > forced bytes %d",
+                start.forcedBytes(),
+                forcedBytes);
     }
 
     // Rounds
