@@ -22,12 +22,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /** One race between background work on a log and a call that ends or truncates that log. */
 final class LogRace implements LogListener {
     private static final LogConfig CONFIG =
             LogConfig.DEFAULT.withSegmentBytes(1024).withCompaction(Duration.ofDays(1));
     private static final int RECORDS = 7;
+    private static final int RIVAL_SECONDS = 30;
 
     enum Work {
         FIRST_FSYNC,
@@ -93,7 +95,7 @@ final class LogRace implements LogListener {
         }
         boolean raced = files.end();
         if (raced) {
-            other.get(30, TimeUnit.SECONDS);
+            await(other);
             checkInvariants();
             node.runAll();
             checkInvariants();
@@ -103,6 +105,23 @@ final class LogRace implements LogListener {
         node.journal.close();
         checkInvariants();
         return raced;
+    }
+
+    /**
+     * Waits for the rival, and fails if it hangs. Counts waits of a second, because one deadline
+     * would also pass while the whole JVM gets no CPU, as at idle priority.
+     */
+    private static void await(FutureTask<Void> rival) throws Exception {
+        for (int seconds = 1; ; seconds++) {
+            try {
+                rival.get(1, TimeUnit.SECONDS);
+                return;
+            } catch (TimeoutException e) {
+                if (seconds == RIVAL_SECONDS) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private LogGuard.Change prepare(Work work) throws IOException {
