@@ -11,7 +11,9 @@ import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.recovery.NewerFormatException;
+import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -27,6 +29,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -161,6 +164,35 @@ class LogDamageTest {
                 .isPositive()
                 .isEqualTo(log.recoveryReport().bytesCut());
         log.abandon();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JOURNAL_LOST, true", "END_LOST, true", "TAIL_TRUNCATED, false"})
+    void reportSaysWhetherASuspicionIsALoss(Suspicion suspicion, boolean isLoss)
+            throws IOException {
+        StoredLog stored = new StoredLog(Left.CLOSED);
+        suspicion.mark(stored.disk, StoredLog.DIRECTORY);
+
+        try (PartitionLog log = stored.open()) {
+            RecoveryReport report = log.recoveryReport();
+            assertThat(report.outcome()).isEqualTo(Outcome.SUSPECT);
+            assertThat(report.lostItsEnd()).isEqualTo(isLoss);
+            assertThat(copyWithReleasedConstructor(report)).isEqualTo(report);
+        }
+    }
+
+    private static RecoveryReport copyWithReleasedConstructor(RecoveryReport report) {
+        return new RecoveryReport(
+                report.partition(),
+                report.outcome(),
+                report.logStartOffset(),
+                report.logEndOffset(),
+                report.lastEpoch(),
+                report.knownDurableEndOffset(),
+                report.bytesCut(),
+                report.bytesScanned(),
+                report.damage(),
+                report.notes());
     }
 
     @Test

@@ -23,6 +23,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -54,6 +55,7 @@ public final class LogRecovery {
     private final JournalState journal;
     private final List<String> notes = new ArrayList<>();
     private final List<DamagedRange> damage = new ArrayList<>();
+    private final Set<Suspicion> suspicions = EnumSet.noneOf(Suspicion.class);
     private final List<Segment> segments = new ArrayList<>();
     private final Set<Segment> scanned = new HashSet<>();
     private final Set<Segment> verified = new HashSet<>(); // scanned, and without damage
@@ -70,7 +72,6 @@ public final class LogRecovery {
     private long bytesCut;
     private long bytesScanned;
     private boolean cutMayHaveBeenAcknowledged;
-    private boolean marked; // with a suspicion, before this recovery
 
     private LogRecovery(
             SegmentContext context, List<Path> names, FlushPolicy flush, JournalState journal) {
@@ -178,10 +179,14 @@ public final class LogRecovery {
         }
         for (Suspicion each : Suspicion.values()) {
             if (each.isAmong(names)) {
-                marked = true;
-                notes.add(each.meaning());
+                note(each);
             }
         }
+    }
+
+    private void note(Suspicion suspicion) {
+        suspicions.add(suspicion);
+        notes.add(suspicion.meaning());
     }
 
     private List<Long> segmentBases() {
@@ -410,8 +415,7 @@ public final class LogRecovery {
             if (journal.ofNode()) {
                 Suspicion.END_LOST.mark(files(), context.directory());
             }
-            marked = true;
-            notes.add(Suspicion.END_LOST.meaning());
+            note(Suspicion.END_LOST);
         }
     }
 
@@ -606,7 +610,8 @@ public final class LogRecovery {
                 bytesCut,
                 bytesScanned,
                 List.copyOf(damage),
-                List.copyOf(notes));
+                List.copyOf(notes),
+                Suspicion.ofLosses().stream().anyMatch(suspicions::contains));
     }
 
     private Outcome outcome() {
@@ -616,7 +621,7 @@ public final class LogRecovery {
         if (!damage.isEmpty()) {
             return Outcome.LOST;
         }
-        if (marked) {
+        if (!suspicions.isEmpty()) {
             return Outcome.SUSPECT;
         }
         if (bytesCut == 0) {

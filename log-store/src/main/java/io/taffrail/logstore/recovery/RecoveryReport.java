@@ -18,6 +18,8 @@ import java.util.OptionalInt;
  * @param bytesScanned bytes above the recovery point, which were read and verified
  * @param damage ranges that cannot be served; their files are left as they were found
  * @param notes other repairs, for the operator, such as a rebuilt index or a deleted leftover
+ * @param lostItsEnd whether durable records may be missing at the end, such as those of a lost
+ *     journal
  */
 public record RecoveryReport(
         TopicPartition partition,
@@ -29,7 +31,8 @@ public record RecoveryReport(
         long bytesCut,
         long bytesScanned,
         List<DamagedRange> damage,
-        List<String> notes) {
+        List<String> notes,
+        boolean lostItsEnd) {
     /** Outcome of recovery, from best to worst. */
     public enum Outcome {
         /** The log was complete, and nothing was truncated. */
@@ -48,9 +51,31 @@ public record RecoveryReport(
     }
 
     /**
-     * Returns whether durable records may be missing at the end, such as those of a lost journal.
+     * Creates a report that has lost its end if a note is the meaning of one of {@link
+     * Suspicion#ofLosses}. Only for released programs, which have no other way to say so.
      */
-    public boolean lostItsEnd() {
-        return Suspicion.ofLosses().stream().map(Suspicion::meaning).anyMatch(notes::contains);
+    public RecoveryReport(
+            TopicPartition partition,
+            Outcome outcome,
+            long logStartOffset,
+            long logEndOffset,
+            OptionalInt lastEpoch,
+            long knownDurableEndOffset,
+            long bytesCut,
+            long bytesScanned,
+            List<DamagedRange> damage,
+            List<String> notes) {
+        this(
+                partition,
+                outcome,
+                logStartOffset,
+                logEndOffset,
+                lastEpoch,
+                knownDurableEndOffset,
+                bytesCut,
+                bytesScanned,
+                damage,
+                notes,
+                Suspicion.ofLosses().stream().map(Suspicion::meaning).anyMatch(notes::contains));
     }
 }
