@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.logstore.segment.SegmentContext.KEPT_SUFFIX;
+import static io.taffrail.logstore.segment.SegmentContext.REMOVED_SUFFIX;
+
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
@@ -169,8 +172,8 @@ public final class KeptEntries {
         }
         for (Path file : files.list(log.directory())) {
             String name = file.getFileName().toString();
-            if (!name.endsWith(KeptFile.SUFFIX)
-                    && !name.endsWith(LogSalvage.REMOVED)
+            if (!name.endsWith(KEPT_SUFFIX)
+                    && !name.endsWith(REMOVED_SUFFIX)
                     && !files.isDirectory(file)) {
                 files.delete(file);
             }
@@ -225,7 +228,7 @@ public final class KeptEntries {
             files().delete(path);
             return;
         }
-        Path removed = file.in(log.directory(), LogSalvage.REMOVED);
+        Path removed = file.in(log.directory(), REMOVED_SUFFIX);
         files().rename(path, removed);
         LOG.warn(
                 "{}: {} may have records that the partition has lost. Delete it when you no longer need its bytes",

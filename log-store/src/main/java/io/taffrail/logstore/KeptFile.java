@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.logstore.segment.SegmentContext.KEPT_SUFFIX;
+
 import io.taffrail.logstore.segment.SegmentContext;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -16,14 +18,14 @@ import java.util.regex.Pattern;
  * @param leaderEpoch epoch of the partition at the time of the repair
  */
 record KeptFile(long fromOffset, long endOffset, int leaderEpoch) {
-    static final String SUFFIX = ".kept";
     static final Comparator<KeptFile> ORDER =
             Comparator.comparingLong(KeptFile::fromOffset)
                     .thenComparingLong(KeptFile::endOffset)
                     .thenComparingInt(KeptFile::leaderEpoch);
 
     private static final Pattern NAME =
-            Pattern.compile("00(\\d{18})-(\\d{1,18})\\.epoch-(\\d{1,9})" + Pattern.quote(SUFFIX));
+            Pattern.compile(
+                    "00(\\d{18})-(\\d{1,18})\\.epoch-(\\d{1,9})" + Pattern.quote(KEPT_SUFFIX));
 
     /** Returns what a file's name says, or empty if it is another kind of file. */
     static Optional<KeptFile> of(Path file) {
@@ -38,7 +40,7 @@ record KeptFile(long fromOffset, long endOffset, int leaderEpoch) {
     }
 
     Path in(Path directory) {
-        return in(directory, SUFFIX);
+        return in(directory, KEPT_SUFFIX);
     }
 
     /** Returns the path of the file with another suffix. */

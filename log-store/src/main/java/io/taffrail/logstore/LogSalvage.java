@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.logstore.segment.SegmentContext.REMOVED_SUFFIX;
+
 import io.taffrail.logstore.LogHoles.Hole;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
@@ -43,7 +45,6 @@ import org.slf4j.LoggerFactory;
 public final class LogSalvage {
     private static final Logger LOG = LoggerFactory.getLogger(LogSalvage.class);
     private static final String REMOVING = ".removing";
-    static final String REMOVED = ".removed";
     private static final Pattern PENDING =
             Pattern.compile("((\\d+)-(\\d+))" + Pattern.quote(REMOVING));
 
@@ -206,9 +207,9 @@ public final class LogSalvage {
         for (Path file : files.list(log.directory())) {
             Matcher name = PENDING.matcher(file.getFileName().toString());
             if (name.matches()) {
-                Path kept = file.resolveSibling(name.group(1) + REMOVED);
+                Path kept = file.resolveSibling(name.group(1) + REMOVED_SUFFIX);
                 for (int number = 2; files.exists(kept); number++) {
-                    kept = file.resolveSibling(name.group(1) + "." + number + REMOVED);
+                    kept = file.resolveSibling(name.group(1) + "." + number + REMOVED_SUFFIX);
                 }
                 files.rename(file, kept);
                 losses.add(new Loss(readable(name.group(2)), readable(name.group(3)), kept));

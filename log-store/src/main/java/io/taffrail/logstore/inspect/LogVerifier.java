@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.inspect;
 
+import static io.taffrail.logstore.segment.SegmentContext.KEPT_SUFFIX;
+import static io.taffrail.logstore.segment.SegmentContext.REMOVED_SUFFIX;
+
+import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.SmallFile;
@@ -295,15 +299,13 @@ public final class LogVerifier {
         }
         for (Path file : log.files().list(log.directory())) {
             String name = file.getFileName().toString();
-            if (name.endsWith(SmallFile.UNFINISHED_SUFFIX)
-                    || name.endsWith(".compacted")
-                    || name.equals("compaction-swap")) {
+            if (name.endsWith(SmallFile.UNFINISHED_SUFFIX) || CompactionSwap.isLeftOver(file)) {
                 note(name, "left by an unfinished operation; opening the log cleans it up");
-            } else if (name.endsWith(".kept")) {
+            } else if (name.endsWith(KEPT_SUFFIX)) {
                 note(
                         name,
                         "entries that a repair has taken out; the node deletes the file when the log has them again");
-            } else if (name.endsWith(".removed")) {
+            } else if (name.endsWith(REMOVED_SUFFIX)) {
                 note(
                         name,
                         "bytes that were removed from the log; delete the file when you no longer need them");

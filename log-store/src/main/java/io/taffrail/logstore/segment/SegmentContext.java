@@ -26,6 +26,12 @@ public record SegmentContext(
         BooleanSupplier abortsOnDisk) {
     public static final String LOG_SUFFIX = ".log";
 
+    /** Suffix of entries that a repair has taken out of the log, until the log has them again. */
+    public static final String KEPT_SUFFIX = ".kept";
+
+    /** Suffix of bytes that have left the log for good. Only the operator deletes them. */
+    public static final String REMOVED_SUFFIX = ".removed";
+
     private static final int OFFSET_DIGITS = 20;
     private static final Pattern OFFSET = Pattern.compile("\\d{20}");
 
