@@ -6,6 +6,7 @@ import io.taffrail.controller.membership.GroupChanges;
 import io.taffrail.controller.membership.GroupPeer;
 import io.taffrail.controller.quorum.NotActiveException;
 import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import java.io.IOException;
@@ -102,10 +103,7 @@ final class RaftGroupChanges implements GroupChanges {
     }
 
     private static Exception failure(Throwable thrown) {
-        Throwable cause =
-                thrown instanceof CompletionException && thrown.getCause() != null
-                        ? thrown.getCause()
-                        : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof NotLeaderException
                 || cause instanceof LeaderNotReadyException
                 || cause instanceof LeaderSteppingDownException

@@ -12,6 +12,7 @@ import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.controller.quorum.TooLargeException;
+import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -401,7 +402,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
     }
 
     private static CompletionException notCommitted(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.causeOf(failure);
         if (cause instanceof StateMachineException) { // another leader would refuse it too
             return new CompletionException(
                     new IllegalStateException("Raft refused this command: " + cause, cause));

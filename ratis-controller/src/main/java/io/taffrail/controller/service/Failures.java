@@ -6,12 +6,12 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.quorum.NotActiveException;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.TooLargeException;
+import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.CompletionException;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
@@ -56,7 +56,7 @@ final class Failures {
 
     static StatusRuntimeException proposal(
             Throwable thrown, Supplier<StatusRuntimeException> notController) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof StatusRuntimeException status) {
             return status;
         }

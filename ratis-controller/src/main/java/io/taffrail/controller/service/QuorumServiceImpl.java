@@ -13,8 +13,8 @@ import io.taffrail.controller.membership.GroupChangeException;
 import io.taffrail.controller.membership.IntroductionTranslator;
 import io.taffrail.controller.membership.OwnIntroduction;
 import io.taffrail.controller.quorum.Quorum;
+import io.taffrail.model.Futures;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Service for introductions between controllers, and for changes of their group. */
 public final class QuorumServiceImpl extends QuorumServiceGrpc.QuorumServiceImplBase {
@@ -72,7 +72,7 @@ public final class QuorumServiceImpl extends QuorumServiceGrpc.QuorumServiceImpl
     }
 
     private StatusRuntimeException told(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.causeOf(failure);
         if (cause instanceof IllegalArgumentException malformed) {
             return Failures.malformed(malformed);
         }

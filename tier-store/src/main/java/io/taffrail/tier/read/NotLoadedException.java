@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.read;
 
+import io.taffrail.model.Futures;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Signal that an answer needs a download. The caller repeats its call after {@link #loaded}. */
 public final class NotLoadedException extends IOException {
@@ -32,11 +32,11 @@ public final class NotLoadedException extends IOException {
     /** Completes when the download has ended, with its failure if it has one. Never fails. */
     public CompletableFuture<Optional<IOException>> loaded() {
         return loaded.handle(
-                (value, thrown) -> Optional.ofNullable(thrown).map(NotLoadedException::causeOf));
+                (value, thrown) -> Optional.ofNullable(thrown).map(NotLoadedException::failureOf));
     }
 
-    private static IOException causeOf(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+    private static IOException failureOf(Throwable thrown) {
+        Throwable cause = Futures.causeOf(thrown);
         return cause instanceof IOException failure
                 ? failure
                 : new IOException(cause.toString(), cause);
