@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import io.taffrail.model.Backoff;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -10,7 +11,9 @@ import java.util.Set;
 
 /** Contact of the active controller with one broker. Times in nanoseconds. */
 final class BrokerSession {
-    private static final long FIRST_PROBE_PAUSE = Duration.ofMillis(100).toNanos();
+    /** Pauses between the probes of a broker's process. In practice they have no limit. */
+    private static final Backoff PROBE_PAUSES =
+            new Backoff(Duration.ofMillis(100), Duration.ofDays(365));
 
     private final Deque<Long> fencings = new ArrayDeque<>();
     private long brokerEpoch;
@@ -20,7 +23,7 @@ final class BrokerSession {
     private OptionalLong brokenAt = OptionalLong.empty();
     private OptionalLong goneAt = OptionalLong.empty();
     private long nextProbeAt;
-    private long probePause;
+    private int probes; // since the broker has had no stream
     private MetadataVersion applied = MetadataVersion.NONE;
     private long awaitedIndex;
     private long awaitedSince;
@@ -51,7 +54,7 @@ final class BrokerSession {
 
     private void probeFrom(long now) {
         nextProbeAt = now;
-        probePause = FIRST_PROBE_PAUSE;
+        probes = 0;
     }
 
     /**
@@ -63,8 +66,8 @@ final class BrokerSession {
         if (open || goneAt.isPresent() || now - nextProbeAt < 0) {
             return false;
         }
-        nextProbeAt = now + probePause;
-        probePause *= 2;
+        probes++;
+        nextProbeAt = now + PROBE_PAUSES.after(probes).toNanos();
         return true;
     }
 
