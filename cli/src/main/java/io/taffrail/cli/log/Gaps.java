@@ -16,6 +16,8 @@ final class Gaps {
      */
     static boolean hidesRecords(LogStep step, long first, long knownEnd) {
         if (!(step instanceof Damage damage)) {
+            // A walk begins in the last segment that starts at or below the first offset. So a
+            // misplaced one starts above it, and the gap or the skipped file always counts.
             return step instanceof Misplaced;
         }
         if (damage.isUnfinishedAppend() && damage.expectedOffset() >= knownEnd) {

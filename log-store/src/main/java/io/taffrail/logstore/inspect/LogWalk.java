@@ -143,8 +143,8 @@ public final class LogWalk implements Closeable {
         if (next.isPresent() && check != EntryCheck.NEWER_FORMAT) {
             expectedOffset = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at());
             nextOffset = OptionalLong.of(expectedOffset);
-        } else if (next.isPresent()) { // only a newer version knows how many offsets the entry has
-            expectedOffset = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()) + 1;
+        } else if (next.isPresent()) {
+            expectedOffset = offsetBehindNewerEntry(next.get());
             nextOffset = OptionalLong.of(expectedOffset);
         } else if (!ahead.isEmpty()) {
             expectedOffset = Math.max(expectedOffset, ahead.peek().baseOffset());
@@ -162,6 +162,19 @@ public final class LogWalk implements Closeable {
         long end =
                 scanner.position() + RecordBatchLayout.entryBytes(scanner.buffer(), scanner.at());
         return end < segment.bytes() ? Optional.of(end) : Optional.empty();
+    }
+
+    /**
+     * Returns where the log continues behind an entry in a newer format. Only a newer version knows
+     * how many offsets that entry has, so it may hide all those below the next entry. If that one
+     * cannot be read either, its own step covers them.
+     */
+    private long offsetBehindNewerEntry(long endPosition) throws IOException {
+        long least = RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at()) + 1;
+        EntryScanner behind = scanner(Depth.WHOLE, endPosition);
+        return behind.next() == EntryCheck.VALID
+                ? Math.max(least, RecordBatchLayout.baseOffset(behind.buffer(), behind.at()))
+                : least;
     }
 
     private EntryScanner scanner(Depth depth, long from) {
