@@ -36,13 +36,13 @@ final class FlushProof {
         return log.config().flush() == FlushPolicy.COMMIT
                 && !entry.flushProven()
                 && entry.fault() == ReplicaFault.NONE
-                && replica.fault() == ReplicaFault.NONE;
+                && replica.health().fault() == ReplicaFault.NONE;
     }
 
     private static void force(LocalReplica replica, PartitionLog log) {
         try {
             log.flush();
-            replica.flushProven();
+            replica.health().flushProven();
         } catch (IOException e) {
             LOG.warn(
                     "{}: could not fsync the log after the change to flush=commit",

@@ -37,13 +37,13 @@ final class LeaderSalvage {
         PartitionEntry entry = replica.entry();
         return entry.isLedBy(brokerId)
                 && (entry.isInSalvageEpoch() || (entry.recovering() && isMissing(replica)))
-                && replica.salvage()
+                && replica.health().salvage()
                         .filter(last -> last.leaderEpoch() == entry.leaderEpoch())
                         .isEmpty();
     }
 
     private static boolean isMissing(LocalReplica replica) {
-        return replica.fault() == ReplicaFault.LOST && replica.log().isEmpty();
+        return replica.health().fault() == ReplicaFault.LOST && replica.log().isEmpty();
     }
 
     /**
@@ -52,12 +52,12 @@ final class LeaderSalvage {
      */
     void run(LocalReplica replica, int leaderEpoch, LogConfig config) {
         try {
-            replica.salvaged(
+            replica.health().salvaged(
                     new SalvageResult(leaderEpoch, salvage(replica, config), Optional.empty()));
         } catch (IOException | RuntimeException e) {
             LOG.error("{}: could not make the log writable", replica.partition(), e);
-            replica.report(isMissing(replica) ? ReplicaFault.LOST : ReplicaFault.CORRUPT);
-            replica.salvaged(
+            replica.health().report(isMissing(replica) ? ReplicaFault.LOST : ReplicaFault.CORRUPT);
+            replica.health().salvaged(
                     new SalvageResult(
                             leaderEpoch, List.of(), Optional.of(String.valueOf(e.getMessage()))));
         }

@@ -9,13 +9,11 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
-import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.tier.TierId;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +31,7 @@ final class LocalReplica implements LogListener {
     private final FlushObserver flushes;
     private final UpkeepQueues.Member upkeep;
     private final Optional<TierId> restoredAs;
+    private final ReplicaHealth health;
     private final CheckpointPace checkpointPace = new CheckpointPace();
     private volatile PartitionLog log; // null until it is open, or if it cannot be opened
     private volatile LeaderReplica leader; // null while another broker leads
@@ -40,10 +39,6 @@ final class LocalReplica implements LogListener {
     private volatile String unavailable; // null unless the log failed
     private volatile PartitionEntry entry;
     private volatile Optional<PartitionTier> tier = Optional.empty();
-    private volatile ReplicaFault fault = ReplicaFault.NONE;
-    private volatile boolean reported;
-    private volatile boolean keepsFiles;
-    private volatile Optional<SalvageResult> salvage = Optional.empty();
     private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
     LocalReplica(
@@ -59,6 +54,11 @@ final class LocalReplica implements LogListener {
         this.faults = faults;
         this.flushes = flushes;
         this.upkeep = queues.join(this);
+        this.health = new ReplicaHealth(partition, this::entry, this::log, faults, upkeep::changed);
+    }
+
+    ReplicaHealth health() {
+        return health;
     }
 
     UpkeepQueues.Member upkeep() {
@@ -140,26 +140,7 @@ final class LocalReplica implements LogListener {
         log = opened;
         upkeep.changed();
         unavailable = null;
-        switch (opened.recoveryReport().outcome()) {
-            case SUSPECT -> report(ReplicaFault.SUSPECT);
-            case LOST, CORRUPT -> report(ReplicaFault.CORRUPT);
-            default -> {}
-        }
-    }
-
-    /**
-     * Stores the result of {@link LeaderSalvage}. The election has already cleared the fault in the
-     * metadata.
-     */
-    void salvaged(SalvageResult result) {
-        if (result.failure().isEmpty()) {
-            fault = ReplicaFault.NONE;
-        }
-        salvage = Optional.of(result);
-    }
-
-    Optional<SalvageResult> salvage() {
-        return salvage;
+        health.opened(opened.recoveryReport().outcome());
     }
 
     /** Marks the replica as offline, because its log cannot be opened. */
@@ -198,102 +179,6 @@ final class LocalReplica implements LogListener {
             follower = null;
             following.end();
         }
-    }
-
-    /**
-     * Returns whether a fault of this replica was reported. If its log could not be opened, that is
-     * not tried again before a restart.
-     */
-    boolean reported() {
-        return reported;
-    }
-
-    /** Returns the fault that was reported last, or {@code NONE} if it was withdrawn. */
-    ReplicaFault fault() {
-        return fault;
-    }
-
-    /**
-     * Forbids repair to delete the files: they are not damaged, but newer than this version reads.
-     */
-    void keepFiles() {
-        keepsFiles = true;
-    }
-
-    boolean keepsFiles() {
-        return keepsFiles;
-    }
-
-    void report(ReplicaFault found) {
-        reported = true;
-        fault = found;
-        upkeep.changed();
-        send(found);
-    }
-
-    /** Repeats the report, because the controller has not recorded the fault, or refused it. */
-    void reportAgain() {
-        send(fault);
-    }
-
-    /**
-     * Withdraws every fault report, also those of an earlier process. Called when this replica
-     * follows and has everything that its leader knows to be committed (P19).
-     */
-    void caughtUp(int brokerId) {
-        PartitionLog following = log;
-        if (following == null || !following.damage().isEmpty()) {
-            return; // long enough, but still damaged: repair will truncate it
-        }
-        ReplicaFault recorded =
-                entry.replicaOn(brokerId).map(ReplicaEntry::fault).orElse(ReplicaFault.NONE);
-        if (fault != ReplicaFault.NONE || recorded != ReplicaFault.NONE) {
-            fault = ReplicaFault.NONE;
-            send(ReplicaFault.NONE);
-        }
-    }
-
-    /** Reports that the whole log is on disk (P21). */
-    void flushProven() {
-        if (fault == ReplicaFault.NONE) { // otherwise damage was found meanwhile
-            send(ReplicaFault.NONE);
-        }
-    }
-
-    private void send(ReplicaFault said) {
-        PartitionLog opened = log;
-        faults.reported(
-                new ReplicaFaults.Report(
-                        partition,
-                        entry.leaderEpoch(),
-                        said,
-                        opened == null ? OptionalInt.empty() : opened.latestEpoch(),
-                        opened == null ? 0 : opened.logEndOffset(),
-                        opened != null && said != ReplicaFault.NONE && isShortened(opened)),
-                () -> {
-                    if (opened != null && endsSuspicion(said, opened)) {
-                        opened.suspicionReported();
-                    }
-                });
-    }
-
-    /**
-     * Returns whether a log may forget its suspicion once the controller has this report. A lost
-     * end stays marked until the replica is whole or leads, so that commands on its files show the
-     * loss.
-     */
-    private static boolean endsSuspicion(ReplicaFault said, PartitionLog log) {
-        return said == ReplicaFault.NONE
-                || (said == ReplicaFault.SUSPECT && !log.recoveryReport().lostItsEnd());
-    }
-
-    /**
-     * Returns whether durable bytes are missing from the log's end, and it has not continued since.
-     */
-    private static boolean isShortened(PartitionLog log) {
-        long end = log.logEndOffset();
-        return (log.recoveryReport().lostItsEnd() && end == log.recoveryReport().logEndOffset())
-                || log.damage().stream().anyMatch(range -> range.endOffset() > end);
     }
 
     // Events of the log
@@ -346,6 +231,6 @@ final class LocalReplica implements LogListener {
                 damage.fromOffset(),
                 damage.endOffset() - 1,
                 damage.where());
-        report(ReplicaFault.CORRUPT);
+        health.report(ReplicaFault.CORRUPT);
     }
 }

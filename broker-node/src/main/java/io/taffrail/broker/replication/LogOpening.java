@@ -47,7 +47,7 @@ final class LogOpening {
                         partition);
                 replica.failed(
                         "its directory is missing or empty: the disk was replaced or emptied");
-                replica.report(ReplicaFault.LOST);
+                replica.health().report(ReplicaFault.LOST);
                 return true;
             }
             PartitionLog log = logs.open(partition, settings.of(partition, image), replica);
@@ -74,10 +74,10 @@ final class LogOpening {
     private static void failed(LocalReplica replica, Throwable cause) {
         replica.failed("its log cannot be opened: " + cause.getMessage());
         if (cause instanceof NewerFormatException) {
-            replica.keepFiles();
+            replica.health().keepFiles();
         }
         if (cause instanceof NewerFormatException || cause instanceof DamagedFileException) {
-            replica.report(ReplicaFault.CORRUPT);
+            replica.health().report(ReplicaFault.CORRUPT);
         }
     }
 }

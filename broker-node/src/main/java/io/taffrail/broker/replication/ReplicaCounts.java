@@ -61,7 +61,7 @@ public final class ReplicaCounts {
 
     /** Returns the number of logs that are damaged, or could not be opened. */
     public int offline() {
-        return count(replica -> replica.log().map(log -> !log.damage().isEmpty()).orElse(true));
+        return count(replica -> replica.health().isBroken());
     }
 
     /**
@@ -69,7 +69,7 @@ public final class ReplicaCounts {
      */
     public Optional<String> openingFailure() {
         return replicas.all().stream()
-                .filter(replica -> replica.log().isEmpty() && !replica.reported())
+                .filter(replica -> replica.log().isEmpty() && !replica.health().reported())
                 .flatMap(
                         replica ->
                                 replica

@@ -35,9 +35,9 @@ final class ReplicaRepair {
      * recorded.
      */
     boolean isDue(LocalReplica replica) {
-        ReplicaFault fault = replica.fault();
+        ReplicaFault fault = replica.health().fault();
         PartitionEntry entry = replica.entry();
-        if (fault == ReplicaFault.NONE || replica.keepsFiles() || entry.leader().isEmpty()) {
+        if (fault == ReplicaFault.NONE || replica.health().keepsFiles() || entry.leader().isEmpty()) {
             return false;
         }
         boolean recorded =
@@ -45,7 +45,7 @@ final class ReplicaRepair {
         if (!recorded && (fault == ReplicaFault.CORRUPT || !entry.isLedBy(brokerId))) {
             // A leader that was suspect does not repeat that: since its election, its log is the
             // valid one.
-            replica.reportAgain();
+            replica.health().reportAgain();
         }
         return recorded && isPossible(replica);
     }
@@ -56,11 +56,11 @@ final class ReplicaRepair {
     boolean isPossible(LocalReplica replica) {
         PartitionEntry entry = replica.entry();
         return hasLostBytes(replica)
-                && !replica.keepsFiles()
+                && !replica.health().keepsFiles()
                 && entry.leader().isPresent()
                 && !entry.isr().contains(brokerId)
                 && !entry.elr().contains(brokerId)
-                && isBroken(replica);
+                && replica.health().isBroken();
     }
 
     /** Returns whether the replica has neither a fault to repair nor kept entries. Any thread. */
@@ -70,11 +70,7 @@ final class ReplicaRepair {
     }
 
     private static boolean hasLostBytes(LocalReplica replica) {
-        return replica.fault() == ReplicaFault.CORRUPT || replica.fault() == ReplicaFault.LOST;
-    }
-
-    private static boolean isBroken(LocalReplica replica) {
-        return replica.log().map(log -> !log.damage().isEmpty()).orElse(true);
+        return replica.health().fault() == ReplicaFault.CORRUPT || replica.health().fault() == ReplicaFault.LOST;
     }
 
     /** Truncates the log where its damage begins, or replaces it by an empty one. */
@@ -110,7 +106,7 @@ final class ReplicaRepair {
             return;
         }
         PartitionEntry entry = replica.entry();
-        boolean isWhole = entry.isr().contains(brokerId) && replica.fault() == ReplicaFault.NONE;
+        boolean isWhole = entry.isr().contains(brokerId) && replica.health().fault() == ReplicaFault.NONE;
         try {
             kept.get()
                     .release(

@@ -125,7 +125,7 @@ final class ReplicaRoles {
                             topic.partitions().size(),
                             replica::tier,
                             subscriptions::incrementAndGet,
-                            () -> replica.caughtUp(environment.brokerId()));
+                            () -> replica.health().caughtUp(environment.brokerId()));
             replica.follow(follower);
             environment.streams().follow(follower);
         }

@@ -117,7 +117,7 @@ public final class Replicas {
 
     /** Returns the last attempt of this process to remove the damage from a leader's log. */
     public Optional<SalvageResult> lastSalvage(TopicId topicId, int partition) {
-        return replica(topicId, partition).flatMap(LocalReplica::salvage);
+        return replica(topicId, partition).flatMap(replica -> replica.health().salvage());
     }
 
     /** Returns numbers about the replicas. */
@@ -223,7 +223,7 @@ public final class Replicas {
             tiering.follow(replica, image);
             // If opening failed before, it may work now.
             if (known.isEmpty()
-                    || (isIdle(replica) && replica.log().isEmpty() && !replica.reported())) {
+                    || (isIdle(replica) && replica.log().isEmpty() && !replica.health().reported())) {
                 open(replica, image);
             }
             changed.add(replica);

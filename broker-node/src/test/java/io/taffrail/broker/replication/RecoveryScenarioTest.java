@@ -357,7 +357,7 @@ class RecoveryScenarioTest {
                         Operation.matching(Operation.Kind.FORCE, "*.removing"),
                         new IOException("no room"));
         script.acceptLoss();
-        assertThat(script.broker(1).local().salvage().orElseThrow().failure()).contains("no room");
+        assertThat(script.broker(1).local().health().salvage().orElseThrow().failure()).contains("no room");
         assertThat(fault(script, 1)).isEqualTo(ReplicaFault.CORRUPT);
 
         script.acceptLoss();
