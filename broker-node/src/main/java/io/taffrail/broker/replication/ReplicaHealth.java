@@ -11,17 +11,28 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.Supplier;
 
-/** Fault of one replica, and its reports to the controller (P17, P19). */
+/**
+ * Fault of one replica, and its reports to the controller (P17, P19). Thread-safe.
+ *
+ * <p>One lock covers the check of the log, the change of the fault and its report, so the reports
+ * leave in the order of the changes. A log lists damage before it tells its listener, and tells it
+ * only once. So a withdrawal either sees the damage, or ends before that is reported.
+ *
+ * <p>The log may hold its own lock when it tells its listener. Code under this lock therefore takes
+ * no lock of the log, and never waits for the disk.
+ */
 final class ReplicaHealth {
     private final TopicPartition partition;
     private final Supplier<PartitionEntry> entry;
     private final Supplier<Optional<PartitionLog>> log;
     private final ReplicaFaults faults;
     private final Runnable onFault;
-    private volatile ReplicaFault fault = ReplicaFault.NONE;
-    private volatile boolean reported;
-    private volatile boolean keepsFiles;
-    private volatile Optional<SalvageResult> salvage = Optional.empty();
+
+    // Guarded by this
+    private ReplicaFault fault = ReplicaFault.NONE;
+    private boolean reported;
+    private boolean keepsFiles;
+    private Optional<SalvageResult> salvage = Optional.empty();
 
     /**
      * Creates the health of a replica without a fault.
@@ -43,32 +54,40 @@ final class ReplicaHealth {
         this.onFault = onFault;
     }
 
-    /** Returns whether the log is damaged or not open. */
+    /** Returns whether the log is damaged or not open. Takes no lock. */
     boolean isBroken() {
         return log.get().map(opened -> !opened.damage().isEmpty()).orElse(true);
     }
 
     /** Reports what the recovery of the log has found. */
-    void opened(RecoveryReport.Outcome outcome) {
+    synchronized void opened(RecoveryReport.Outcome outcome) {
         switch (outcome) {
-            case SUSPECT -> report(ReplicaFault.SUSPECT);
+            case SUSPECT -> reportSuspicion();
             case LOST, CORRUPT -> report(ReplicaFault.CORRUPT);
             default -> {}
         }
     }
 
+    private void reportSuspicion() {
+        boolean damagedSinceOpening = fault == ReplicaFault.CORRUPT;
+        report(ReplicaFault.SUSPECT);
+        if (damagedSinceOpening) {
+            report(ReplicaFault.CORRUPT); // only this fault leads to a repair
+        }
+    }
+
     /**
      * Stores the result of {@link LeaderSalvage}. The election has already cleared the fault in the
-     * metadata.
+     * metadata. Damage that was found since the salvage remains a fault.
      */
-    void salvaged(SalvageResult result) {
-        if (result.failure().isEmpty()) {
+    synchronized void salvaged(SalvageResult result) {
+        if (result.failure().isEmpty() && !isBroken()) {
             fault = ReplicaFault.NONE;
         }
         salvage = Optional.of(result);
     }
 
-    Optional<SalvageResult> salvage() {
+    synchronized Optional<SalvageResult> salvage() {
         return salvage;
     }
 
@@ -76,27 +95,37 @@ final class ReplicaHealth {
      * Returns whether a fault of this replica was reported. If its log could not be opened, that is
      * not tried again before a restart.
      */
-    boolean reported() {
+    synchronized boolean reported() {
         return reported;
     }
 
     /** Returns the fault that was reported last, or {@code NONE} if it was withdrawn. */
-    ReplicaFault fault() {
+    synchronized ReplicaFault fault() {
         return fault;
+    }
+
+    /** Returns whether the fault is one that only a repair ends. */
+    synchronized boolean hasLostBytes() {
+        return fault == ReplicaFault.CORRUPT || fault == ReplicaFault.LOST;
+    }
+
+    /** Returns whether the log has lost bytes, is still broken, and may be changed by a repair. */
+    synchronized boolean needsRepair() {
+        return hasLostBytes() && !keepsFiles && isBroken();
     }
 
     /**
      * Forbids repair to delete the files: they are not damaged, but newer than this version reads.
      */
-    void keepFiles() {
+    synchronized void keepFiles() {
         keepsFiles = true;
     }
 
-    boolean keepsFiles() {
+    synchronized boolean keepsFiles() {
         return keepsFiles;
     }
 
-    void report(ReplicaFault found) {
+    synchronized void report(ReplicaFault found) {
         reported = true;
         fault = found;
         onFault.run();
@@ -104,7 +133,7 @@ final class ReplicaHealth {
     }
 
     /** Repeats the report, because the controller has not recorded the fault, or refused it. */
-    void reportAgain() {
+    synchronized void reportAgain() {
         send(fault);
     }
 
@@ -112,7 +141,7 @@ final class ReplicaHealth {
      * Withdraws every fault report, also those of an earlier process. Called when this replica
      * follows and has everything that its leader knows to be committed (P19).
      */
-    void caughtUp(int brokerId) {
+    synchronized void caughtUp(int brokerId) {
         if (isBroken()) {
             return; // long enough, but still damaged: repair will truncate it
         }
@@ -125,7 +154,7 @@ final class ReplicaHealth {
     }
 
     /** Reports that the whole log is on disk (P21). */
-    void flushProven() {
+    synchronized void flushProven() {
         if (fault == ReplicaFault.NONE) { // otherwise damage was found meanwhile
             send(ReplicaFault.NONE);
         }

@@ -37,7 +37,9 @@ final class ReplicaRepair {
     boolean isDue(LocalReplica replica) {
         ReplicaFault fault = replica.health().fault();
         PartitionEntry entry = replica.entry();
-        if (fault == ReplicaFault.NONE || replica.health().keepsFiles() || entry.leader().isEmpty()) {
+        if (fault == ReplicaFault.NONE
+                || replica.health().keepsFiles()
+                || entry.leader().isEmpty()) {
             return false;
         }
         boolean recorded =
@@ -55,22 +57,16 @@ final class ReplicaRepair {
      */
     boolean isPossible(LocalReplica replica) {
         PartitionEntry entry = replica.entry();
-        return hasLostBytes(replica)
-                && !replica.health().keepsFiles()
+        return replica.health().needsRepair()
                 && entry.leader().isPresent()
                 && !entry.isr().contains(brokerId)
-                && !entry.elr().contains(brokerId)
-                && replica.health().isBroken();
+                && !entry.elr().contains(brokerId);
     }
 
     /** Returns whether the replica has neither a fault to repair nor kept entries. Any thread. */
     static boolean isOver(LocalReplica replica) {
-        return !hasLostBytes(replica)
+        return !replica.health().hasLostBytes()
                 && replica.log().map(log -> log.kept().isEmpty()).orElse(true);
-    }
-
-    private static boolean hasLostBytes(LocalReplica replica) {
-        return replica.health().fault() == ReplicaFault.CORRUPT || replica.health().fault() == ReplicaFault.LOST;
     }
 
     /** Truncates the log where its damage begins, or replaces it by an empty one. */
@@ -106,7 +102,8 @@ final class ReplicaRepair {
             return;
         }
         PartitionEntry entry = replica.entry();
-        boolean isWhole = entry.isr().contains(brokerId) && replica.health().fault() == ReplicaFault.NONE;
+        boolean isWhole =
+                entry.isr().contains(brokerId) && replica.health().fault() == ReplicaFault.NONE;
         try {
             kept.get()
                     .release(
