@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * @param counts counts events for metrics
  * @param queues returns the reader of the queues in one log
  */
-record CoordinatorEnvironment(
+public record CoordinatorEnvironment(
         ScheduledExecutorService thread,
         Executor readers,
         CoordinatorTime time,

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * the messages of members then wait here too, so that their silence proves nothing (G13). It must
  * be read more often than {@link #MAX_STEP}. For one thread.
  */
-final class CoordinatorTime {
+public final class CoordinatorTime {
     /** Longest time between two reads that counts. */
     static final Duration MAX_STEP = Duration.ofMillis(250);
 
@@ -22,7 +22,7 @@ final class CoordinatorTime {
     private long lastNanos;
     private long elapsedNanos;
 
-    CoordinatorTime(Clock clock, RetentionClock wallClock) {
+    public CoordinatorTime(Clock clock, RetentionClock wallClock) {
         this.clock = clock;
         this.wallClock = wallClock;
         this.lastNanos = clock.nanoTime();

@@ -40,7 +40,7 @@ import org.slf4j.LoggerFactory;
  * <p>Its state belongs to the coordinators' thread. Methods may be called from any thread, unless
  * their comments say otherwise.
  */
-final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Events {
+public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Events {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinator.class);
 
     /** Maximum number of events in one decision. */
@@ -100,14 +100,14 @@ final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Even
         loop.start(List.of(this, queues));
     }
 
-    QueueCoordinator queues() {
+    public QueueCoordinator queues() {
         return queues;
     }
 
     // Requests
 
     /** Decides about an event. The future completes with the reply, and never fails. */
-    CompletableFuture<Reply> ask(Event event) {
+    public CompletableFuture<Reply> ask(Event event) {
         CompletableFuture<Reply> reply = new CompletableFuture<>();
         environment.run(
                 () -> add(new WaitingEvent(event, Optional.of(reply::complete), Optional.empty())));
@@ -118,7 +118,7 @@ final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Even
      * Returns a view of the state once everything in it is committed. Fails with a {@link
      * StatusRuntimeException} if that does not happen, or with the one that {@code view} throws.
      */
-    <T> CompletableFuture<T> read(Function<CoordinatorState, T> view) {
+    public <T> CompletableFuture<T> read(Function<CoordinatorState, T> view) {
         CompletableFuture<T> answer = new CompletableFuture<>();
         environment.run(() -> read(view, answer));
         return answer;
@@ -147,7 +147,7 @@ final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Even
      * Completes when the partitions have confirmed the commits of a group's replaced writers. Fails
      * with a {@link StatusRuntimeException} if that takes too long.
      */
-    CompletableFuture<Void> awaitMarkers(String groupId) {
+    public CompletableFuture<Void> awaitMarkers(String groupId) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         environment.run(
                 () -> {
@@ -162,7 +162,7 @@ final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Even
      *
      * @param first request whose {@code open} has the member's id
      */
-    MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
+    public MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
         return members.join(first, caller, stream);
     }
 
@@ -173,12 +173,12 @@ final class GroupCoordinator implements CoordinatorLoop.Part, MemberStreams.Even
         loop.runHere(() -> queues.follow(image, confirmed));
     }
 
-    boolean has(String groupId) {
+    public boolean has(String groupId) {
         return state.table().group(groupId).isPresent();
     }
 
     /** Returns why no group can have a name: a queue has it. */
-    Optional<LogFailure> refusalOfName(String groupId) {
+    public Optional<LogFailure> refusalOfName(String groupId) {
         return queues.has(groupId) && !has(groupId)
                 ? Optional.of(
                         LogFailure.of(

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * leader epoch. Starts and ends them as the metadata says. Its state belongs to the coordinators'
  * thread.
  */
-final class GroupCoordinators {
+public final class GroupCoordinators {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinators.class);
 
     /** Must be below {@link CoordinatorTime#MAX_STEP}. */
@@ -71,7 +71,7 @@ final class GroupCoordinators {
         }
     }
 
-    GroupCoordinators(
+    public GroupCoordinators(
             int brokerId,
             GroupTopic topic,
             Partitions partitions,
@@ -84,7 +84,7 @@ final class GroupCoordinators {
 
     /** Begins to follow the metadata, until the broker stops. */
     @SuppressWarnings("FutureReturnValueIgnored") // it runs until the thread is stopped
-    void start() {
+    public void start() {
         environment.cluster().subscribe(newer -> environment.run(this::follow));
         environment.cluster().whenOutOfTouch(() -> environment.run(this::sendAway));
         environment
@@ -97,7 +97,7 @@ final class GroupCoordinators {
      * Returns the coordinator of a partition that this broker leads. Fails with a {@link
      * io.grpc.StatusRuntimeException} if it does not start in time. From any thread.
      */
-    CompletableFuture<GroupCoordinator> of(PartitionLeader leader) {
+    public CompletableFuture<GroupCoordinator> of(PartitionLeader leader) {
         CompletableFuture<GroupCoordinator> found = new CompletableFuture<>();
         environment.run(() -> await(place(leader).coordinator(), found));
         return found;
@@ -130,7 +130,7 @@ final class GroupCoordinators {
     }
 
     /** Returns the states of all coordinators that are running. From any thread. */
-    CompletableFuture<List<CoordinatorState>> states() {
+    public CompletableFuture<List<CoordinatorState>> states() {
         CompletableFuture<List<CoordinatorState>> states = new CompletableFuture<>();
         environment.run(
                 () -> {

@@ -9,8 +9,8 @@ import java.util.concurrent.atomic.LongAdder;
  * @param commits positions that were committed
  * @param rebalances changes to the assignment of a group's partitions
  */
-record GroupCounts(LongAdder commits, LongAdder rebalances) {
-    GroupCounts() {
+public record GroupCounts(LongAdder commits, LongAdder rebalances) {
+    public GroupCounts() {
         this(new LongAdder(), new LongAdder());
     }
 }

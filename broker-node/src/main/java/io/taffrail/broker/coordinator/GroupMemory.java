@@ -28,11 +28,11 @@ public final class GroupMemory {
     /** Used parts of the memory above which new groups, members and writers are refused. */
     public record Use(double groups, double members, double writers) {}
 
-    GroupMemory(GroupLimits limits) {
+    public GroupMemory(GroupLimits limits) {
         this.limits = limits;
     }
 
-    synchronized List<Part> parts() {
+    public synchronized List<Part> parts() {
         return List.of(
                 new Part("stored", storedBytes, limits.storedBytes()),
                 new Part("writers", writerBytes, limits.writerBytes()),
@@ -40,7 +40,7 @@ public final class GroupMemory {
                 new Part("requests", requestBytes, limits.requestBytes()));
     }
 
-    synchronized Use use() {
+    public synchronized Use use() {
         return new Use(
                 (double) storedBytes / GroupLimits.withoutReserve(limits.storedBytes()),
                 (double) memberBytes / limits.memberBytes(),
@@ -113,7 +113,7 @@ public final class GroupMemory {
      * for all coordinators, and admits a request of any size until it is full. The other half is
      * divided among them, so that a stalled one does not stop the others.
      */
-    synchronized Optional<Lease> admit(int partition, long bytes) {
+    public synchronized Optional<Lease> admit(int partition, long bytes) {
         long half = limits.requestBytes() / 2;
         return requestBytes < half
                         || requestBytesByPartition[partition] + bytes
@@ -134,7 +134,7 @@ public final class GroupMemory {
     }
 
     /** Returns the failure for a request that was not admitted. */
-    LogFailure busy() {
+    public LogFailure busy() {
         return limits.exceeded(
                 "the waiting requests of consumer groups",
                 limits.requestBytes(),
@@ -142,7 +142,7 @@ public final class GroupMemory {
     }
 
     /** Runs a request if it is admitted, and counts it until it completes. */
-    <T> CompletableFuture<T> during(
+    public <T> CompletableFuture<T> during(
             int partition, long bytes, Supplier<CompletableFuture<T>> request) {
         Optional<Lease> lease = admit(partition, bytes);
         if (lease.isEmpty()) {
@@ -155,7 +155,7 @@ public final class GroupMemory {
     }
 
     /** Memory that counts until it is returned. */
-    final class Lease {
+    public final class Lease {
         private Runnable undo;
 
         private Lease(Runnable undo) {
@@ -163,7 +163,7 @@ public final class GroupMemory {
         }
 
         /** Returns the memory. Later calls have no effect. */
-        void end() {
+        public void end() {
             synchronized (GroupMemory.this) {
                 undo.run();
                 undo = () -> {};

@@ -46,19 +46,19 @@ public final class GroupRules {
     private GroupRules() {}
 
     /** Returns a new member id that no other process has. */
-    static String generatedMemberId(UUID random) {
+    public static String generatedMemberId(UUID random) {
         return Member.GENERATED + random;
     }
 
     /** Checks the first request of a member. */
-    static void checkFirst(JoinRequest request) throws RefusedException {
+    public static void checkFirst(JoinRequest request) throws RefusedException {
         require(request.hasOpen(), "open", "is required in the first request");
         check(request.getOpen(), "open.");
         checkOwned(request.getReleasedList(), "released");
     }
 
     /** Checks any later request of a member. */
-    static void checkLater(JoinRequest request) throws RefusedException {
+    public static void checkLater(JoinRequest request) throws RefusedException {
         require(!request.hasOpen(), "open", "is only allowed in the first request");
         checkOwned(request.getReleasedList(), "released");
     }
@@ -129,11 +129,11 @@ public final class GroupRules {
         }
     }
 
-    static boolean isVerbatim(CommitRequest request, MetadataImage image) {
+    public static boolean isVerbatim(CommitRequest request, MetadataImage image) {
         return request.getVerbatim() && image.featureLevel() >= FeatureLevel.KAFKA_GROUPS;
     }
 
-    static void check(DeleteGroupOffsetsRequest request) throws RefusedException {
+    public static void check(DeleteGroupOffsetsRequest request) throws RefusedException {
         require(
                 request.getPartitionsCount() <= MAX_POSITIONS,
                 "partitions",
@@ -143,7 +143,7 @@ public final class GroupRules {
         }
     }
 
-    static void check(CommitRequest request, MetadataImage image) throws RefusedException {
+    public static void check(CommitRequest request, MetadataImage image) throws RefusedException {
         require(
                 request.getAllowRewind() || !request.getVerbatim(),
                 "verbatim",
@@ -173,7 +173,7 @@ public final class GroupRules {
         }
     }
 
-    static void check(LeaseGroupRequest request) throws RefusedException {
+    public static void check(LeaseGroupRequest request) throws RefusedException {
         checkGroupId(request.getGroupId(), "group_id");
         require(!request.getHolder().isEmpty(), "holder", "must not be empty");
         checkLength(MAX_ID_BYTES, request.getHolder(), "holder");
@@ -214,7 +214,7 @@ public final class GroupRules {
      * Refuses leases and rewinds while a coordinator may be too old. It would ignore the fields of
      * a commit.
      */
-    static void checkLeaseLevel(MetadataImage image) throws RefusedException {
+    public static void checkLeaseLevel(MetadataImage image) throws RefusedException {
         Optional<LogFailure> refusal =
                 LowFeatureLevel.refusal(
                         image, FeatureLevel.GROUP_LEASES, "leases and allow_rewind");

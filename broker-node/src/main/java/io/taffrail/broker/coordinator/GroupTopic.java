@@ -57,7 +57,7 @@ public final class GroupTopic {
     private long reviewedNanos; // for the thread that adds replicas
     private Optional<CompletableFuture<Void>> creation = Optional.empty(); // guarded by this
 
-    GroupTopic(ClusterView cluster, ActiveController controller, Clock clock) {
+    public GroupTopic(ClusterView cluster, ActiveController controller, Clock clock) {
         this.clock = clock;
         this.reviewedNanos = clock.nanoTime();
         this.cluster = cluster;
@@ -69,11 +69,11 @@ public final class GroupTopic {
         return Partitioner.partitionOf(groupId.getBytes(UTF_8), PARTITIONS);
     }
 
-    static PartitionQuery query(int partition) {
+    public static PartitionQuery query(int partition) {
         return query(partition, OptionalInt.empty());
     }
 
-    static PartitionQuery query(int partition, OptionalInt leaderEpoch) {
+    public static PartitionQuery query(int partition, OptionalInt leaderEpoch) {
         return new PartitionQuery(NAME, partition, Optional.empty(), leaderEpoch);
     }
 
@@ -81,14 +81,14 @@ public final class GroupTopic {
      * Returns the answer of a cluster that has no groups because it lacks the topic. Fails instead
      * if this broker has no metadata yet.
      */
-    <T> CompletableFuture<T> answerWithout(T answer) {
+    public <T> CompletableFuture<T> answerWithout(T answer) {
         return NoMetadata.isIn(cluster.image()) || exists() // the metadata has just arrived
                 ? CompletableFuture.failedFuture(StatusTranslator.toException(NoMetadata.failure()))
                 : CompletableFuture.completedFuture(answer);
     }
 
     /** Returns whether this broker knows the topic. */
-    boolean exists() {
+    public boolean exists() {
         return cluster.image().topic(NAME).isPresent();
     }
 
@@ -96,7 +96,7 @@ public final class GroupTopic {
      * Creates the topic if it does not exist. Completes when this broker knows it. Fails with a
      * {@link io.grpc.StatusRuntimeException}.
      */
-    synchronized CompletableFuture<Void> create() {
+    public synchronized CompletableFuture<Void> create() {
         if (exists()) {
             return CompletableFuture.completedFuture(null);
         }

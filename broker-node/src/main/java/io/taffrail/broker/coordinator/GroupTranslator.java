@@ -54,7 +54,7 @@ public final class GroupTranslator {
     }
 
     /** Returns the place that a message names, or the earliest if it names none. */
-    static GroupStart toModel(StartPosition start) {
+    public static GroupStart toModel(StartPosition start) {
         return switch (start.getAtCase()) {
             case TIMESTAMP_MS -> new GroupStart(GroupStart.Kind.AT_TIME, start.getTimestampMs());
             case LAST_RECORDS ->
@@ -95,7 +95,7 @@ public final class GroupTranslator {
     }
 
     /** Returns a position whose topic id is set. */
-    static Progress toModel(GroupPosition position) {
+    public static Progress toModel(GroupPosition position) {
         return new Progress(
                 position.getTopic(),
                 new PartitionId(TopicId.parse(position.getTopicId()), position.getPartition()),
@@ -145,7 +145,7 @@ public final class GroupTranslator {
         return response.build();
     }
 
-    static Event.Lease toModel(LeaseGroupRequest request) {
+    public static Event.Lease toModel(LeaseGroupRequest request) {
         return new Event.Lease(
                 request.getGroupId(),
                 request.getHolder(),
@@ -170,7 +170,7 @@ public final class GroupTranslator {
         return ByteString.copyFrom(handover.state(), StandardCharsets.ISO_8859_1);
     }
 
-    static Event.DeletePositions toModel(DeleteGroupOffsetsRequest request) {
+    public static Event.DeletePositions toModel(DeleteGroupOffsetsRequest request) {
         Map<String, List<Integer>> partitions = new TreeMap<>();
         for (GroupPosition each : request.getPartitionsList()) {
             partitions
@@ -194,7 +194,7 @@ public final class GroupTranslator {
         return new LeaseReport.Owned(owned.getTopic(), List.copyOf(owned.getPartitionsList()));
     }
 
-    static LeaseGroupResponse toProto(Reply.Leased leased) {
+    public static LeaseGroupResponse toProto(Reply.Leased leased) {
         return LeaseGroupResponse.newBuilder()
                 .setLease(leased.number())
                 .setHandover(stateOf(leased.handover()))

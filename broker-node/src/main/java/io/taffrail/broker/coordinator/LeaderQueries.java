@@ -73,7 +73,7 @@ public final class LeaderQueries {
         }
 
         /** Asks where the records of a leader epoch end. */
-        static Question endOfEpoch(PartitionId partition, int epoch) {
+        public static Question endOfEpoch(PartitionId partition, int epoch) {
             return new Question(partition, OffsetQuery.newBuilder().setEndOfEpoch(epoch).build());
         }
 
@@ -184,7 +184,7 @@ public final class LeaderQueries {
     }
 
     /** Returns whether an unclean election may have removed records of an epoch. */
-    boolean mayHaveLost(PartitionId partition, int epoch) {
+    public boolean mayHaveLost(PartitionId partition, int epoch) {
         return cluster.image()
                 .partition(partition.topicId(), partition.partition())
                 .filter(entry -> epoch < entry.uncleanEpoch())

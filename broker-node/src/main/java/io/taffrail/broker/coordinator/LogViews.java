@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /** Finder of what the logs hold around the positions of groups (G16). Thread-safe. */
-final class LogViews {
+public final class LogViews {
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
 
     private final LeaderQueries leaders;
@@ -31,14 +31,14 @@ final class LogViews {
      * @param withEpochs whether to find the epochs of the records around it, for which the leader
      *     reads its disk
      */
-    record Lookup(PartitionId partition, LogPosition position, boolean withEpochs) {
+    public record Lookup(PartitionId partition, LogPosition position, boolean withEpochs) {
         /** Returns whether the position fits every log, so that no leader need be asked. */
-        boolean isNeedless() {
+        public boolean isNeedless() {
             return position.offset() == 0 && position.leaderEpoch().isEmpty();
         }
     }
 
-    LogViews(LeaderQueries leaders, ClusterView cluster) {
+    public LogViews(LeaderQueries leaders, ClusterView cluster) {
         this.leaders = leaders.allowingStale();
         this.cluster = cluster;
     }
@@ -49,7 +49,7 @@ final class LogViews {
      * <p>Old metadata and a deposed leader contradict positions that are right. So a contradiction
      * counts only if it is found again after the controllers have confirmed the metadata.
      */
-    CompletableFuture<Map<Lookup, LogView>> find(List<Lookup> lookups) {
+    public CompletableFuture<Map<Lookup, LogView>> find(List<Lookup> lookups) {
         return ask(lookups).thenCompose(this::confirm);
     }
 

@@ -10,13 +10,13 @@ import java.util.concurrent.Executor;
  * Stream of a member as its coordinator sees it. The coordinator's thread sends, and any thread may
  * close it.
  */
-final class MemberStream {
+public final class MemberStream {
     private final Listener listener;
     private final Executor callbacks;
     private boolean greeted; // only for the coordinator's thread
     private volatile boolean closed;
 
-    MemberStream(Listener listener, Executor callbacks) {
+    public MemberStream(Listener listener, Executor callbacks) {
         this.listener = listener;
         this.callbacks = callbacks;
     }

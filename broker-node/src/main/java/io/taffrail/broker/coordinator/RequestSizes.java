@@ -12,7 +12,7 @@ import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.broker.group.Message;
 
 /** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
-final class RequestSizes {
+public final class RequestSizes {
     private static final int REQUEST = 1_024;
 
     /** Position, topic or group in a list, as a message and in the model. */
@@ -29,7 +29,7 @@ final class RequestSizes {
 
     private RequestSizes() {}
 
-    static long of(JoinRequest request) {
+    public static long of(JoinRequest request) {
         return REQUEST
                 + 2L * request.getSerializedSize()
                 + ofItems(
@@ -38,7 +38,7 @@ final class RequestSizes {
                                 + request.getReleasedCount());
     }
 
-    static long of(AskCoordinatorRequest request) {
+    public static long of(AskCoordinatorRequest request) {
         if (request.hasQueue()) {
             return of(request.getQueue());
         }
@@ -91,11 +91,11 @@ final class RequestSizes {
                 : REQUEST;
     }
 
-    static long ofItems(int count) {
+    public static long ofItems(int count) {
         return (long) count * ITEM;
     }
 
-    static long ofLookups(int partitions) {
+    public static long ofLookups(int partitions) {
         return REQUEST + (long) partitions * LOOKUP;
     }
 }

@@ -29,7 +29,7 @@ public final class StartOffsets {
     private final LeaderQueries leaders;
 
     /** Offset of a partition, or the reason why it was not found. */
-    sealed interface Found {
+    public sealed interface Found {
         record At(LogPosition position) implements Found {}
 
         record Failed(Status why) implements Found {}
@@ -75,7 +75,7 @@ public final class StartOffsets {
     }
 
     /** Finds the same place in several partitions of a topic. Never fails. */
-    CompletableFuture<Map<Integer, Found>> find(
+    public CompletableFuture<Map<Integer, Found>> find(
             TopicId topicId, List<Integer> partitions, GroupStart start) {
         Map<Integer, List<Question>> questions = new TreeMap<>();
         for (int partition : partitions) {

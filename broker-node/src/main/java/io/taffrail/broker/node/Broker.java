@@ -5,7 +5,7 @@ import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.coordinator.GroupFigures;
+import io.taffrail.broker.coordinator.calls.GroupFigures;
 import io.taffrail.broker.queue.QueueReports;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.storage.DataDirectory;

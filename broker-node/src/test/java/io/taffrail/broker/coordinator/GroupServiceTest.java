@@ -36,6 +36,8 @@ import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
+import io.taffrail.broker.coordinator.calls.GroupFigures;
+import io.taffrail.broker.coordinator.calls.GroupService;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorRules;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -7,6 +7,19 @@ import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.broker.connection.MethodDefinitions;
+import io.taffrail.broker.coordinator.CoordinatorEnvironment;
+import io.taffrail.broker.coordinator.CoordinatorTime;
+import io.taffrail.broker.coordinator.GroupAccess;
+import io.taffrail.broker.coordinator.GroupCoordinators;
+import io.taffrail.broker.coordinator.GroupCounts;
+import io.taffrail.broker.coordinator.GroupMemory;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.LeaderQueries;
+import io.taffrail.broker.coordinator.LogViews;
+import io.taffrail.broker.coordinator.QueueAccess;
+import io.taffrail.broker.coordinator.QueueCoordinator;
+import io.taffrail.broker.coordinator.StartOffsets;
+import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.group.GroupLimits;

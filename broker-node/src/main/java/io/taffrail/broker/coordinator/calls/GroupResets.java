@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.taffrail.api.AccessTranslator;
@@ -17,7 +17,14 @@ import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsResponse;
 import io.taffrail.api.v1.ResetResult;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.coordinator.GroupMemory;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.coordinator.LogViews;
 import io.taffrail.broker.coordinator.LogViews.Lookup;
+import io.taffrail.broker.coordinator.RequestSizes;
+import io.taffrail.broker.coordinator.StartOffsets;
 import io.taffrail.broker.coordinator.StartOffsets.Found;
 import io.taffrail.broker.group.GroupStart;
 import io.taffrail.broker.group.LogView;

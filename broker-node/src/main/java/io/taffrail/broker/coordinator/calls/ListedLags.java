@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupLagSummary;
 import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.ListGroupsResponse;
+import io.taffrail.broker.coordinator.GroupMemory;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.model.Clock;
 import java.time.Duration;

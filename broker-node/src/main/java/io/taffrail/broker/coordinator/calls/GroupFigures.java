@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
-import io.taffrail.broker.coordinator.GroupLag.Asked;
-import io.taffrail.broker.coordinator.GroupLag.Backlog;
+import io.taffrail.broker.coordinator.GroupCoordinators;
+import io.taffrail.broker.coordinator.GroupCounts;
+import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
+import io.taffrail.broker.coordinator.calls.GroupLag.Asked;
+import io.taffrail.broker.coordinator.calls.GroupLag.Backlog;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.cluster.TopicImage;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;

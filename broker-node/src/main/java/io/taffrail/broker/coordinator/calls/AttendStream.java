@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.broker.coordinator.Caller;
+import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
+import io.taffrail.broker.coordinator.GroupCoordinators;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.coordinator.MemberStream;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.grpc.ServerMethodDefinition;
 import io.taffrail.api.AccessTranslator;
@@ -22,6 +22,11 @@ import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.broker.admin.Page;
 import io.taffrail.broker.connection.MethodDefinitions;
+import io.taffrail.broker.coordinator.Caller;
+import io.taffrail.broker.coordinator.GroupMemory;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.model.LogError;

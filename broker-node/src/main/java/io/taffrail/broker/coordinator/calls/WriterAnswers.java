@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
@@ -13,7 +13,9 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.api.v1.WriterDescription;
-import io.taffrail.broker.coordinator.CommitChecks.Checked;
+import io.taffrail.broker.coordinator.GroupCoordinator;
+import io.taffrail.broker.coordinator.WriterLists;
+import io.taffrail.broker.coordinator.calls.CommitChecks.Checked;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.Move;
 import io.taffrail.broker.group.Reply;

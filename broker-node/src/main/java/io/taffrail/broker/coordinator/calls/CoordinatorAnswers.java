@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.PositionTranslator;
@@ -16,7 +16,9 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
 import io.taffrail.api.v1.ListGroupsResponse;
-import io.taffrail.broker.coordinator.CommitChecks.Checked;
+import io.taffrail.broker.coordinator.GroupCoordinator;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.coordinator.calls.CommitChecks.Checked;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.PartitionId;

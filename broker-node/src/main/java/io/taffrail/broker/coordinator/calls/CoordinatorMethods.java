@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
@@ -9,6 +9,10 @@ import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.broker.connection.MethodDefinitions;
+import io.taffrail.broker.coordinator.GroupCoordinators;
+import io.taffrail.broker.coordinator.GroupMemory;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.replication.PartitionLeader;
 import io.taffrail.broker.replication.Partitions;
 import io.taffrail.broker.stream.ServerStream;

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.coordinator.LogViews;
 import io.taffrail.broker.coordinator.LogViews.Lookup;
 import io.taffrail.broker.group.LogView;
 import io.taffrail.broker.group.PartitionId;
@@ -156,7 +159,7 @@ final class CommitChecks {
 
     /**
      * Compares positions with grant 0 with their logs. Those whose leaders do not answer pass, and
-     * are left to {@link PositionReview}.
+     * are left to {@code PositionReview}.
      */
     private CompletableFuture<List<Checked>> againstLogs(List<Checked> checked) {
         List<Lookup> lookups = checked.stream().flatMap(each -> lookup(each).stream()).toList();

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
+import io.taffrail.broker.coordinator.Caller;
+import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
+import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;

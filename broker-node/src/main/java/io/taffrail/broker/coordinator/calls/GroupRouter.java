@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -21,7 +21,17 @@ import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
 import io.taffrail.broker.Subscription;
+import io.taffrail.broker.coordinator.Caller;
+import io.taffrail.broker.coordinator.GroupAccess;
+import io.taffrail.broker.coordinator.GroupCoordinators;
+import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
+import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.MemberStream;
+import io.taffrail.broker.coordinator.QueueAccess;
+import io.taffrail.broker.coordinator.RequestSizes;
+import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.forward.AttendLink;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.forward.Forwarding;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator;
+package io.taffrail.broker.coordinator.calls;
 
 import com.google.protobuf.Duration;
 import io.taffrail.api.PositionTranslator;
@@ -8,6 +8,8 @@ import io.taffrail.api.v1.GroupPartition;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Position;
+import io.taffrail.broker.coordinator.GroupTranslator;
+import io.taffrail.broker.coordinator.LeaderQueries;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.model.Clock;
 import java.util.LinkedHashMap;
