@@ -12,7 +12,7 @@ import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.api.Partitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -8,7 +8,7 @@ import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.forward.ForwardedItems;
 import io.taffrail.broker.forward.Forwarding;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

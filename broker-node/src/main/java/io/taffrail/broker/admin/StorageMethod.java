@@ -15,7 +15,7 @@ import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.Replicas;
-import io.taffrail.broker.replication.SalvageResult;
+import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.broker.tier.TierHealth;
 import io.taffrail.logstore.LogSalvage;
 import io.taffrail.logstore.PartitionLog;

@@ -2,8 +2,8 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.AppendTicket;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;

@@ -4,7 +4,7 @@ package io.taffrail.broker.coordinator;
 import io.taffrail.broker.fetch.StoredBatch;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.GroupTable;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.model.batch.Compression;

@@ -2,7 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
-import io.taffrail.broker.replication.FailedLog;
+import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;

@@ -8,7 +8,7 @@ import io.taffrail.api.CompressionTranslator;
 import io.taffrail.api.v1.Delivery;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
 import java.time.Duration;

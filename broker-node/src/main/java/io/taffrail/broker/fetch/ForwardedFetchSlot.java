@@ -7,7 +7,7 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.forward.FetchLink;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;

@@ -8,7 +8,7 @@ import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;

@@ -8,7 +8,7 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.ReadSize;
 import io.taffrail.broker.stream.SlotPump;

@@ -8,7 +8,7 @@ import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.api.v1.RecordsBefore;
 import io.taffrail.broker.fetch.ReadableLog.Search;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;

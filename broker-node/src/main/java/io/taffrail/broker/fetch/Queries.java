@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import java.util.Optional;

@@ -6,7 +6,7 @@ import static io.taffrail.broker.fetch.RequestFields.requireNotNegative;
 
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;
 

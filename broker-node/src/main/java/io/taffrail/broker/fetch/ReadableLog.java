@@ -4,7 +4,7 @@ package io.taffrail.broker.fetch;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogSlice;

@@ -14,7 +14,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
 import io.taffrail.broker.forward.FetchLink;
 import io.taffrail.broker.forward.FetchLinks;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;

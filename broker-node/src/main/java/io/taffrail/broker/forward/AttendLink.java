@@ -13,7 +13,7 @@ import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.model.LogFailure;
 import java.util.concurrent.Executor;
 

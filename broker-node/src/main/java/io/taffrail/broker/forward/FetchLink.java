@@ -17,7 +17,7 @@ import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;

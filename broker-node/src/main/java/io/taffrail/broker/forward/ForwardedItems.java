@@ -4,7 +4,7 @@ package io.taffrail.broker.forward;
 import com.google.common.collect.Lists;
 import com.google.rpc.Code;
 import com.google.rpc.Status;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;

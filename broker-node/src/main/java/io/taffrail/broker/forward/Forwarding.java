@@ -39,7 +39,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.peer.PeerChannels.Use;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;

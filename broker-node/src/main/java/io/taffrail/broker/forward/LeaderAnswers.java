@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.Status.Code;
 import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.EnumSet;

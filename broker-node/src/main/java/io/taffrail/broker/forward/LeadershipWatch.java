@@ -3,7 +3,7 @@ package io.taffrail.broker.forward;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;

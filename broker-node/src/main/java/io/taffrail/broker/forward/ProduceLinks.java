@@ -3,7 +3,7 @@ package io.taffrail.broker.forward;
 
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.peer.PeerChannels.Use;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;

@@ -9,7 +9,7 @@ import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.ReportReplicaRequest;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.peer.GrpcFutures;
-import io.taffrail.broker.replication.ReplicaFaults;
+import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.FeatureLevel;

@@ -16,7 +16,7 @@ import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.ProposalAnswer;
 import io.taffrail.broker.peer.GrpcFutures;
-import io.taffrail.broker.replication.IsrProposals;
+import io.taffrail.broker.replication.api.IsrProposals;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayDeque;

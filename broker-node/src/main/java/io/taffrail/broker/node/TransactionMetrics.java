@@ -3,7 +3,7 @@ package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.Clock;
 import java.util.List;

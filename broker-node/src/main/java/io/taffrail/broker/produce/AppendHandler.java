@@ -9,7 +9,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.NewRecord;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.RefusedException;
 import java.util.List;

@@ -2,7 +2,7 @@
 package io.taffrail.broker.produce;
 
 import io.taffrail.api.v1.AppendRequest;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.WriterIds;

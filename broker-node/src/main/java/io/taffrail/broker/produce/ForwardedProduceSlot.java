@@ -7,7 +7,7 @@ import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.forward.ProduceLink;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;

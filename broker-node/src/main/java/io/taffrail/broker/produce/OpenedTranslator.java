@@ -3,7 +3,7 @@ package io.taffrail.broker.produce;
 
 import io.taffrail.api.v1.Opened;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;

@@ -4,7 +4,7 @@ package io.taffrail.broker.produce;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.trace.RequestTraces;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;

@@ -2,7 +2,7 @@
 package io.taffrail.broker.produce;
 
 import com.google.rpc.Status;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 

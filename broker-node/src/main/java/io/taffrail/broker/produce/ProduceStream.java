@@ -6,7 +6,7 @@ import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ProduceResponse;
-import io.taffrail.broker.replication.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.SlotTable;
 import io.taffrail.broker.stream.StreamFailure;

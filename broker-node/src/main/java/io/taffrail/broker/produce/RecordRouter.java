@@ -3,7 +3,7 @@ package io.taffrail.broker.produce;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.NewRecord;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PartitionerType;

@@ -4,7 +4,7 @@ package io.taffrail.broker.produce;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.api.v1.Routing;
 import io.taffrail.broker.connection.ParsedSize;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.Acks;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;

@@ -11,7 +11,7 @@ import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionShare;
 import io.taffrail.broker.metadata.LowFeatureLevel;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Acks;

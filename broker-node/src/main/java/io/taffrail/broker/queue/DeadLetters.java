@@ -7,7 +7,7 @@ import io.taffrail.api.BoundedText;
 import io.taffrail.api.HeaderTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.PartitionQuery;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.task.DeadLetter;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.broker.task.TaskId;

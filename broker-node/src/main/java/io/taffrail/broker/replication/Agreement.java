@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.partition.FollowerOpen;
+import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.OffsetAndEpoch;

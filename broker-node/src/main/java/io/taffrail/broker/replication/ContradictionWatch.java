@@ -2,6 +2,8 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.partition.LeaderState;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.List;

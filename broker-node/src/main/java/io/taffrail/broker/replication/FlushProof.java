@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.ReplicaEntry;

@@ -3,6 +3,10 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.ServingFollowers;
+import io.taffrail.broker.replication.api.ClientTraffic;
+import io.taffrail.broker.replication.api.ReadableReplica;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogConfig;

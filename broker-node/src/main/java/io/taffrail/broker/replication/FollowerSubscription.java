@@ -3,6 +3,8 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.partition.FollowerAck;
 import io.taffrail.broker.partition.FollowerOpen;
+import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;

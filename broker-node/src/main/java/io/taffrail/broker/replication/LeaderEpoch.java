@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.RoleFence;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;

@@ -8,6 +8,7 @@ import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.partition.LeadershipStart;
 import io.taffrail.broker.partition.ProposalAnswer;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.PartitionEntry;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogSalvage;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -37,7 +38,8 @@ final class LeaderSalvage {
         PartitionEntry entry = replica.entry();
         return entry.isLedBy(brokerId)
                 && (entry.isInSalvageEpoch() || (entry.recovering() && isMissing(replica)))
-                && replica.health().salvage()
+                && replica.health()
+                        .salvage()
                         .filter(last -> last.leaderEpoch() == entry.leaderEpoch())
                         .isEmpty();
     }
@@ -52,14 +54,19 @@ final class LeaderSalvage {
      */
     void run(LocalReplica replica, int leaderEpoch, LogConfig config) {
         try {
-            replica.health().salvaged(
-                    new SalvageResult(leaderEpoch, salvage(replica, config), Optional.empty()));
+            replica.health()
+                    .salvaged(
+                            new SalvageResult(
+                                    leaderEpoch, salvage(replica, config), Optional.empty()));
         } catch (IOException | RuntimeException e) {
             LOG.error("{}: could not make the log writable", replica.partition(), e);
             replica.health().report(isMissing(replica) ? ReplicaFault.LOST : ReplicaFault.CORRUPT);
-            replica.health().salvaged(
-                    new SalvageResult(
-                            leaderEpoch, List.of(), Optional.of(String.valueOf(e.getMessage()))));
+            replica.health()
+                    .salvaged(
+                            new SalvageResult(
+                                    leaderEpoch,
+                                    List.of(),
+                                    Optional.of(String.valueOf(e.getMessage()))));
         }
     }
 

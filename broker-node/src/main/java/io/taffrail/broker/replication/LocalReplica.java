@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.FlushObserver;
+import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;

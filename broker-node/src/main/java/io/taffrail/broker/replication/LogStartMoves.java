@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.replication.PartitionLeader.DeleteOutcome;
+import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.stream.DiskQueue;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.PartitionLog;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.transaction.TransactionId;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.ReplicaFaults;
+import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.model.TopicPartition;

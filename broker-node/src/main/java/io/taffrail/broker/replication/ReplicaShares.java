@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;

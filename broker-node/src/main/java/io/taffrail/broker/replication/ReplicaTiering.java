@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.storage.TierMarkFile;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.PartitionLog;

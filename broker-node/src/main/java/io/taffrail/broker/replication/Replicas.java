@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.broker.tier.Admission;
 import io.taffrail.broker.tier.TierLeadership;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

@@ -12,7 +12,7 @@ import io.taffrail.api.v1.Writer;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.Clock;

@@ -16,7 +16,7 @@ import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.SpanProcessor;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
 import io.opentelemetry.sdk.trace.samplers.Sampler;
-import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;

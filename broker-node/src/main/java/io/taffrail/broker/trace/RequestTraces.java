@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.trace;
 
-import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.model.TopicPartition;
 
 /**

@@ -33,7 +33,7 @@ import io.taffrail.api.v1.ReplaceDiskResponse;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.UnregisterBrokerRequest;
 import io.taffrail.broker.partition.LeaderState;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Failures;
 import io.taffrail.broker.testing.SampleCluster;

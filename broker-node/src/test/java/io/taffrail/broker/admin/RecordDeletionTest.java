@@ -15,7 +15,7 @@ import io.taffrail.api.v1.DeleteRecordsResponse;
 import io.taffrail.api.v1.DeleteRecordsResult;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Failures;
 import io.taffrail.broker.testing.SampleCluster;

@@ -51,7 +51,7 @@ import io.taffrail.broker.group.WriterEntry;
 import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.testing.FakeActiveController;
 import io.taffrail.broker.testing.FakeClusterView;

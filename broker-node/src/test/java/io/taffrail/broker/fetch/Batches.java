@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.RecordBatch;
-import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.Acks;
 import io.taffrail.model.batch.Compression;

@@ -11,7 +11,7 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.HostPort;

@@ -8,7 +8,7 @@ import io.grpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.LogError;

@@ -23,7 +23,7 @@ import io.taffrail.api.internal.v1.ReportReplicaRequest;
 import io.taffrail.api.internal.v1.ReportReplicaResponse;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.peer.NettyChannelFactory;
-import io.taffrail.broker.replication.ReplicaFaults;
+import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;

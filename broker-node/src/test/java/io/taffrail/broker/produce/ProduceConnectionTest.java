@@ -11,7 +11,7 @@ import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ProduceResponse;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -18,7 +18,7 @@ import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.security.NamedCallers;
 import io.taffrail.broker.testing.FakeActiveController;
 import io.taffrail.broker.testing.FakeClusterView;

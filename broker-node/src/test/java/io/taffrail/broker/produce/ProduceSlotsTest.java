@@ -12,7 +12,7 @@ import io.grpc.Status.Code;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceRequest;
-import io.taffrail.broker.replication.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

@@ -23,7 +23,7 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.broker.coordinator.WriterAccess;
-import io.taffrail.broker.replication.LeaderShares;
+import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.broker.transaction.TransactionService;
 import io.taffrail.logstore.transaction.TransactionId;

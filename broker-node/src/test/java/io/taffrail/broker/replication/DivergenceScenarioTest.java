@@ -3,6 +3,9 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.ReplicaSubscription;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.model.LogError;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.StopMode;

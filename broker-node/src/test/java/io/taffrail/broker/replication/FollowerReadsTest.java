@@ -3,6 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.ReadableReplica;
+import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.FlushObserver;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.SimulatedMachine;
 import io.taffrail.broker.testing.HangingFiles;

@@ -5,6 +5,8 @@ import static java.util.concurrent.CompletableFuture.runAsync;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.replication.api.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.TestReplicas;

@@ -3,6 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;

@@ -3,6 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -357,7 +359,8 @@ class RecoveryScenarioTest {
                         Operation.matching(Operation.Kind.FORCE, "*.removing"),
                         new IOException("no room"));
         script.acceptLoss();
-        assertThat(script.broker(1).local().health().salvage().orElseThrow().failure()).contains("no room");
+        assertThat(script.broker(1).local().health().salvage().orElseThrow().failure())
+                .contains("no room");
         assertThat(fault(script, 1)).isEqualTo(ReplicaFault.CORRUPT);
 
         script.acceptLoss();

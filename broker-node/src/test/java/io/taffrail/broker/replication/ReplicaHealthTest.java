@@ -3,6 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.ReplicaFaults;
+import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.model.TopicPartition;
@@ -28,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 class ReplicaHealthTest {
     @Test
     void p19AFollowerThatCatchesUpDoesNotWithdrawNewDamage() throws Exception {
-        assertDamageCounts(ReplicaFault.SUSPECT, health -> health.caughtUp(1));
+        assertDamageCounts(ReplicaFault.SUSPECT, health -> health.caughtUp(2));
     }
 
     @Test
@@ -82,10 +84,11 @@ class ReplicaHealthTest {
         private int stepsLeft = -1;
 
         Race(ReplicaFault before) throws IOException {
-            ReplicationScript script = new ReplicationScript(1);
-            script.elect(1, 1);
+            ReplicationScript script = new ReplicationScript(2);
+            script.elect(1, 1, 2);
             script.append(1, "a");
-            broker = script.broker(1);
+            script.replicate(2);
+            broker = script.broker(2);
             health =
                     new ReplicaHealth(
                             broker.log().partition(),

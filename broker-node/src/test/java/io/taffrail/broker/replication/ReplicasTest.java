@@ -5,6 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.AppendResult;

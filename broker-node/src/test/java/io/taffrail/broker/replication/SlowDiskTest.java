@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.metadata.ControllerChannels;
 import io.taffrail.broker.peer.NettyChannelFactory;
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.SimulatedMachine;
 import io.taffrail.broker.testing.TestReplicas;

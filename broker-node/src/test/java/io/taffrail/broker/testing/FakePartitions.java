@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.replication.PartitionLeader;
-import io.taffrail.broker.replication.PartitionLookup;
-import io.taffrail.broker.replication.PartitionQuery;
-import io.taffrail.broker.replication.Partitions;
-import io.taffrail.broker.replication.ReadableReplica;
+import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionQuery;
+import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;

@@ -3,11 +3,11 @@ package io.taffrail.broker.testing;
 
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
-import io.taffrail.broker.replication.FlushObserver;
-import io.taffrail.broker.replication.ReplicaEnvironment;
-import io.taffrail.broker.replication.ReplicaFaults;
 import io.taffrail.broker.replication.ReplicaLogs;
-import io.taffrail.broker.replication.ReplicaTiers;
+import io.taffrail.broker.replication.api.FlushObserver;
+import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.api.ReplicaFaults;
+import io.taffrail.broker.replication.api.ReplicaTiers;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;

@@ -15,7 +15,7 @@ import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.data.SpanData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
-import io.taffrail.broker.replication.AppendTicket;
+import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;

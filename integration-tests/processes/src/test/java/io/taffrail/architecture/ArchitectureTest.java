@@ -19,7 +19,7 @@ import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
-import io.taffrail.broker.replication.ReadableReplica;
+import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;

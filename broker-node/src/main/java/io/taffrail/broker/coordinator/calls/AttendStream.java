@@ -13,7 +13,7 @@ import io.taffrail.broker.coordinator.GroupCoordinators;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.MemberStream;
-import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.stream.StreamHandler;

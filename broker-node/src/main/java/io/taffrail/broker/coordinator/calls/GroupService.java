@@ -26,7 +26,7 @@ import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.Partitions;
+import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.share.ShareLeaders;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;

@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.replication.ReplicationSources;
+import io.taffrail.broker.replication.api.ReplicationSources;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;

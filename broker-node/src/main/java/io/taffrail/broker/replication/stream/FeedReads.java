@@ -3,8 +3,8 @@ package io.taffrail.broker.replication.stream;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import io.taffrail.broker.replication.FailedLog;
-import io.taffrail.broker.replication.ReplicaSubscription;
+import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.ZeroCopy;

@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication.stream;
 
 import io.grpc.Status;
-import io.taffrail.broker.replication.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.stream.StreamThread;
 import java.time.Duration;
 import java.util.ArrayList;

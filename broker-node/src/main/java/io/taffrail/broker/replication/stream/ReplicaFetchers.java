@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.replication.ReplicaStreams;
-import io.taffrail.broker.replication.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicaStreams;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

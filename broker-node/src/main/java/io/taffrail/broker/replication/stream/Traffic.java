@@ -3,7 +3,7 @@ package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.TrafficClass;
 import io.taffrail.broker.peer.PeerChannels;
-import io.taffrail.broker.replication.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 
 /**
  * Classes of traffic. Each has its own stream and connection to a leader, so that replicas that

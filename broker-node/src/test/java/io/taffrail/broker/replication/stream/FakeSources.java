@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.replication.ReplicationSource;
-import io.taffrail.broker.replication.ReplicationSources;
+import io.taffrail.broker.replication.api.ReplicationSource;
+import io.taffrail.broker.replication.api.ReplicationSources;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;

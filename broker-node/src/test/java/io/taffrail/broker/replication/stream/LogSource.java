@@ -3,10 +3,10 @@ package io.taffrail.broker.replication.stream;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.replication.OpenOutcome;
-import io.taffrail.broker.replication.ReplicaMarks;
-import io.taffrail.broker.replication.ReplicaSubscription;
-import io.taffrail.broker.replication.ReplicationSource;
+import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.ReplicaSubscription;
+import io.taffrail.broker.replication.api.ReplicationSource;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;

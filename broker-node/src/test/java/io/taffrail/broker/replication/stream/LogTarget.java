@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.replication.ReplicaMarks;
-import io.taffrail.broker.replication.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;

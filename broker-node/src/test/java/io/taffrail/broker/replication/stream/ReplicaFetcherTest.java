@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.ReplicaStreamOpen;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.TrafficClass;
-import io.taffrail.broker.replication.ReplicaMarks;
+import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.batch.RecordBatchLayout;

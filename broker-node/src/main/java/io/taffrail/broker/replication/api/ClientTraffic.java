@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.api;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -13,7 +13,7 @@ public final class ClientTraffic {
         this(() -> {});
     }
 
-    ClientTraffic(Runnable afterServing) {
+    public ClientTraffic(Runnable afterServing) {
         this.afterServing = afterServing;
     }
 
@@ -35,7 +35,7 @@ public final class ClientTraffic {
     }
 
     /** Returns the served bytes and counts from 0 again. A follower passes them to its leader. */
-    long takeServedBytes() {
+    public long takeServedBytes() {
         return served.get() == 0 ? 0 : served.getAndSet(0);
     }
 }

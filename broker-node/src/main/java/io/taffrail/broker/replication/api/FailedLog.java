@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.api;
 
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.DamagedFileException;
@@ -25,7 +25,7 @@ public final class FailedLog {
     }
 
     /** Returns the error for a log that could not be written. */
-    static LogFailure of(PartitionLog log, IOException cause) {
+    public static LogFailure of(PartitionLog log, IOException cause) {
         if (!log.damage().isEmpty()) {
             return LogFailure.of(
                             LogError.CORRUPT_LOG,

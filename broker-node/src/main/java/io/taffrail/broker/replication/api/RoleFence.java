@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.api;
 
 import java.util.concurrent.CompletableFuture;
 
@@ -7,13 +7,13 @@ import java.util.concurrent.CompletableFuture;
  * Fence around the changes that one role makes to a log. Closing it does not wait, because a change
  * may hang. The next role must wait for {@link #whenQuiet} instead (P1). Thread-safe.
  */
-final class RoleFence {
+public final class RoleFence {
     private final CompletableFuture<Void> quiet = new CompletableFuture<>();
     private int changes; // in progress; guarded by this
     private volatile boolean closed;
 
     /** Returns whether a change may begin. If so, the caller must call {@link #exit} after it. */
-    synchronized boolean enter() {
+    public synchronized boolean enter() {
         if (closed) {
             return false;
         }
@@ -21,7 +21,7 @@ final class RoleFence {
         return true;
     }
 
-    void exit() {
+    public void exit() {
         synchronized (this) {
             changes--;
         }
@@ -29,17 +29,17 @@ final class RoleFence {
     }
 
     /** Lets no more changes begin. */
-    void close() {
+    public void close() {
         closed = true;
         review();
     }
 
-    boolean isClosed() {
+    public boolean isClosed() {
         return closed;
     }
 
     /** Returns a future that completes when the fence is closed and its last change has ended. */
-    CompletableFuture<Void> whenQuiet() {
+    public CompletableFuture<Void> whenQuiet() {
         return quiet;
     }
 

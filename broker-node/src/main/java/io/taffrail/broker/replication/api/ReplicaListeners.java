@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.api;
 
 import io.taffrail.broker.Subscription;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Listeners for changes, called in the order in which they subscribed. Thread-safe. */
-final class ReplicaListeners {
+public final class ReplicaListeners {
     /**
      * Subscribed action. Compared by identity, because the same runnable may be subscribed twice.
      */
@@ -20,14 +20,14 @@ final class ReplicaListeners {
 
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
-    Subscription subscribe(Runnable action) {
+    public Subscription subscribe(Runnable action) {
         Listener listener = new Listener(action);
         listeners.add(listener);
         return () -> listeners.remove(listener);
     }
 
     /** Calls all listeners. Must be called without any lock held. */
-    void tell() {
+    public void tell() {
         for (Listener listener : listeners) {
             listener.action.run();
         }

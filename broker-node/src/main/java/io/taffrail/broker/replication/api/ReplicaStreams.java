@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.api;
 
 /** Streams that bring entries from leaders to the replicas that follow them. Must not block. */
 public interface ReplicaStreams {
