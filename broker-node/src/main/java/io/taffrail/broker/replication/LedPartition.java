@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.partition.LeaderState.Standing;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.OptionalLong;

@@ -8,6 +8,7 @@ import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.api.ReadableReplica;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.broker.tier.TierLeadership;
 import io.taffrail.model.HostPort;

@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.SalvageResult;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.broker.tier.Admission;
 import io.taffrail.broker.tier.TierLeadership;
@@ -226,7 +227,9 @@ public final class Replicas {
             tiering.follow(replica, image);
             // If opening failed before, it may work now.
             if (known.isEmpty()
-                    || (isIdle(replica) && replica.log().isEmpty() && !replica.health().reported())) {
+                    || (isIdle(replica)
+                            && replica.log().isEmpty()
+                            && !replica.health().reported())) {
                 open(replica, image);
             }
             changed.add(replica);

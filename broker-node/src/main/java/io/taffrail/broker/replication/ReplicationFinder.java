@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.api.ReplicationSources;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;

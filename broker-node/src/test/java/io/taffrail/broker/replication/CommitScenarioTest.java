@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;

@@ -8,6 +8,7 @@ import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.SimulatedMachine;
 import io.taffrail.broker.testing.HangingFiles;

@@ -11,6 +11,7 @@ import io.taffrail.broker.replication.api.IsrProposals;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.Machine;
 import io.taffrail.broker.testing.TestReplicas;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.partition.ClusterMembers;
@@ -50,7 +50,7 @@ import java.util.function.Supplier;
  * {@link LeaderFollowers} handle the requests of clients and followers. Thread-safe. Waiting
  * requests are completed and listeners are called without any lock held.
  */
-final class LeaderReplica implements PartitionLeader, TieredLeader {
+public final class LeaderReplica implements PartitionLeader, TieredLeader {
     private final PartitionLog log;
     private final Supplier<Optional<PartitionTier>> tier;
     private final ClientTraffic traffic = new ClientTraffic();
@@ -71,7 +71,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
     private volatile boolean hasSuccessor;
 
     /** Begins a leader epoch. */
-    LeaderReplica(
+    public LeaderReplica(
             ReplicaEnvironment environment,
             PartitionLog log,
             PartitionEntry partition,
@@ -170,7 +170,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
         return shares;
     }
 
-    boolean hasOpenTransactions() {
+    public boolean hasOpenTransactions() {
         return log.hasOpenTransactions();
     }
 
@@ -296,7 +296,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     /** Returns this leadership as the streams to its followers see it. */
-    ReplicationSource replication() {
+    public ReplicationSource replication() {
         return followers;
     }
 
@@ -304,7 +304,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
      * Returns the offset below which every replica has compacted. Tombstones there are no longer
      * needed (P22).
      */
-    long compactedEverywhere() {
+    public long compactedEverywhere() {
         return progress.compactedEverywhere();
     }
 
@@ -314,7 +314,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
      * Called when all records below {@code endOffset} count as stored here, by the topic's flush
      * policy.
      */
-    void onDurable(long endOffset) {
+    public void onDurable(long endOffset) {
         appends.onDurable(endOffset);
     }
 
@@ -330,7 +330,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     /** Applies a newer state of the same epoch, new settings, or more partitions of the topic. */
-    void onMetadataChanged(PartitionEntry partition, int partitions) {
+    public void onMetadataChanged(PartitionEntry partition, int partitions) {
         partitionCount = partitions;
         hasSuccessor = hasSuccessor(partition);
         progress.partitionChanged(partition);
@@ -341,7 +341,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
     /**
      * Called when the metadata of brokers changed: their registrations, or which of them are alive.
      */
-    void onBrokersChanged() {
+    public void onBrokersChanged() {
         progress.brokersChanged();
         followers.tell();
     }
@@ -366,12 +366,12 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     /** Returns a future that completes when the epoch and its last write have ended. */
-    CompletableFuture<Void> whenQuiet() {
+    public CompletableFuture<Void> whenQuiet() {
         return epoch.fence().whenQuiet();
     }
 
     /** Ends the epoch. No append begins after this, and all waiting requests fail (P15). */
-    void end(LogFailure why) {
+    public void end(LogFailure why) {
         if (epoch.end(why, progress::end)) {
             appends.end(why);
             logStarts.end(why);
@@ -383,7 +383,7 @@ final class LeaderReplica implements PartitionLeader, TieredLeader {
      * Does what depends on time. Called once after the start, and then once soon after each call of
      * {@code onBusy}. An idle partition therefore costs no time.
      */
-    void tick() {
+    public void tick() {
         busy.set(false); // first, so that no event of another thread is missed
         boolean rests = false;
         try {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.leader;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

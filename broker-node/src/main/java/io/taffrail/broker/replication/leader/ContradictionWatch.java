@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.replication;
+package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
