@@ -7,6 +7,7 @@ import io.taffrail.api.internal.v1.AcceptLosses;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AcceptLossRequest;
 import io.taffrail.api.v1.AcceptLossResponse;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.LowFeatureLevel;

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.CheckAccessRequest;
 import io.taffrail.api.v1.CheckAccessResponse;
 import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.api.v1.DescribeCallerResponse;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;

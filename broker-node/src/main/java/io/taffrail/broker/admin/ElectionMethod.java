@@ -8,6 +8,7 @@ import io.taffrail.api.v1.ElectLeadersRequest;
 import io.taffrail.api.v1.ElectLeadersResponse;
 import io.taffrail.api.v1.ElectLeadersResult;
 import io.taffrail.api.v1.ElectionType;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;

@@ -11,6 +11,7 @@ import io.taffrail.api.internal.v1.PartitionProgress;
 import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.ProgressTarget;
 import io.taffrail.broker.TimeLimit;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.partition.LeaderState;

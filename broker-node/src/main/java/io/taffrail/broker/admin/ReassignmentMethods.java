@@ -14,6 +14,8 @@ import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ReassignPartitionsResponse;
 import io.taffrail.api.v1.ReassignmentResult;
 import io.taffrail.api.v1.ReassignmentStatus;
+import io.taffrail.broker.connection.InvalidArgument;
+import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;

@@ -8,6 +8,7 @@ import io.taffrail.api.v1.DeleteRecordsResult;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.TimeLimit;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ClusterView;

@@ -12,6 +12,7 @@ import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.LostRange;
 import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.Replicas;

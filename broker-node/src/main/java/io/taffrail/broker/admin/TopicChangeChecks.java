@@ -8,6 +8,7 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.RestoreTopicRequest;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.TopicEntry;

@@ -4,6 +4,7 @@ package io.taffrail.broker.admin;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.MissingTopic;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;

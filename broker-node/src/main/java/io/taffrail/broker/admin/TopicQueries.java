@@ -8,6 +8,8 @@ import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.TopicSummary;
+import io.taffrail.broker.connection.InvalidArgument;
+import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;

@@ -7,6 +7,7 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.ClusterEventKind;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.metadata.ClusterView;

@@ -6,6 +6,7 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.connection.StreamLifetime;
 import io.taffrail.broker.metadata.ClusterView;

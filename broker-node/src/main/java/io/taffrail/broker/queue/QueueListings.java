@@ -8,7 +8,7 @@ import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.ListQueuesResponse;
 import io.taffrail.api.v1.QueueDescription;
-import io.taffrail.broker.admin.Page;
+import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.task.Queues;
 import io.taffrail.model.access.NamePattern;
 import java.util.Comparator;

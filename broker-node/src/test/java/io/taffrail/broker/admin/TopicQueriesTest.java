@@ -13,6 +13,7 @@ import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.ReplicaDescription;
 import io.taffrail.api.v1.ReplicaState;
 import io.taffrail.api.v1.TopicSummary;
+import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Failures;

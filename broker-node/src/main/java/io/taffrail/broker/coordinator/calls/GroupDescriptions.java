@@ -14,7 +14,7 @@ import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
-import io.taffrail.broker.admin.Page;
+import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.GroupEntry;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.admin;
+package io.taffrail.broker.connection;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -43,7 +43,7 @@ public record Page(int size, Optional<String> after) {
      * Returns the number after that of the last item, for lists of numbered items. 0 on the first
      * page.
      */
-    int firstNumber() {
+    public int firstNumber() {
         try {
             int last = after.map(Integer::parseInt).orElse(-1);
             if (last < -1 || last == Integer.MAX_VALUE) {

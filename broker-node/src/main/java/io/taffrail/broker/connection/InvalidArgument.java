@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.admin;
+package io.taffrail.broker.connection;
 
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
@@ -9,7 +9,7 @@ import io.taffrail.model.LogFailure;
  * Exceptions that refuse an invalid request. They are unchecked, because handlers of calls cannot
  * throw checked exceptions.
  */
-final class InvalidArgument {
+public final class InvalidArgument {
     private InvalidArgument() {}
 
     /**
@@ -18,12 +18,12 @@ final class InvalidArgument {
      * @param field path of the invalid field in the request
      * @param description what is wrong with it; short, because it is sent in a header
      */
-    static StatusRuntimeException of(String field, String description) {
+    public static StatusRuntimeException of(String field, String description) {
         return StatusTranslator.toException(LogFailure.invalidArgument(field, description));
     }
 
     /** Throws if {@code value} is below {@code least} or above {@code most}. */
-    static void unlessWithin(long least, long value, long most, String field) {
+    public static void unlessWithin(long least, long value, long most, String field) {
         if (value < least || value > most) {
             throw of(field, "expected " + least + " to " + most + ", found " + value);
         }
