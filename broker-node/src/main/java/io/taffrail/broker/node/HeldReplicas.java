@@ -176,7 +176,7 @@ record HeldReplicas(
                 new ControllerClient(
                         links.controllers(), links.cluster(), setting.clock(), threads.timer()),
                 config.topics().defaults(),
-                setting.environment().rules().tiers(),
+                setting.environment().tiers(),
                 config.storage().retentionInterval(),
                 config.tier().sweepInterval(),
                 config.tier().cacheBytes(),

@@ -8,6 +8,7 @@ import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.storage.Machine;
 import io.taffrail.broker.stream.ServingPath;
+import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
@@ -23,6 +24,7 @@ import java.util.function.Function;
  * @param connections opens connections to other nodes
  * @param servingPath way in which entries of the log reach the network
  * @param rules rules that leaders and followers apply
+ * @param tiers decisions about tiered partitions
  * @param images decides which metadata images a broker accepts
  * @param groups rules that coordinators of consumer groups apply
  * @param stores opens the object store
@@ -34,6 +36,7 @@ public record NodeEnvironment(
         ChannelFactory connections,
         ServingPath servingPath,
         ReplicaRules rules,
+        TierPlan tiers,
         ImageRule images,
         CoordinatorRules groups,
         Function<StoreSettings, ObjectStore> stores) {
@@ -52,6 +55,7 @@ public record NodeEnvironment(
                 connections,
                 ServingPath.INJECTED,
                 ReplicaRules.PROTOCOL,
+                new TierPlan(),
                 ImageRule.PROTOCOL,
                 CoordinatorRules.PROTOCOL,
                 settings -> settings.open(files));
@@ -59,6 +63,6 @@ public record NodeEnvironment(
 
     NodeEnvironment withConnections(ChannelFactory other) {
         return new NodeEnvironment(
-                files, machine, clock, other, servingPath, rules, images, groups, stores);
+                files, machine, clock, other, servingPath, rules, tiers, images, groups, stores);
     }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.partition;
 
-import io.taffrail.broker.tier.TierPlan;
-
 /** Factory of the state machines of a broker's replicas. */
 public interface ReplicaRules {
     /** The rules of the protocol, without changes. */
@@ -24,9 +22,4 @@ public interface ReplicaRules {
 
     /** Creates the state machine of a follower. */
     FollowerState follower(int brokerId, int leaderEpoch);
-
-    /** Returns the decisions about tiered partitions. */
-    default TierPlan tiers() {
-        return new TierPlan();
-    }
 }

@@ -13,6 +13,7 @@ import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.broker.storage.StoppedDirectory;
 import io.taffrail.broker.stream.ServingPath;
+import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.testsupport.PowerCut;
@@ -161,7 +162,8 @@ public final class SimBroker extends SimNode {
                         clock(),
                         world().network().channelsOf(host(), started),
                         ServingPath.COPIED,
-                        invariants.observed(tiers.map(SimTiers::rules).orElseGet(bug::rules), this),
+                        invariants.observed(bug.rules(), this),
+                        tiers.map(SimTiers::plan).orElseGet(TierPlan::new),
                         bug.images(),
                         group.map(present -> present.rules(this)).orElse(CoordinatorRules.PROTOCOL),
                         settings ->

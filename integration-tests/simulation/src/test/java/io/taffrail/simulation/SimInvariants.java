@@ -5,7 +5,6 @@ import io.taffrail.broker.partition.FollowerState;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.partition.LeadershipStart;
 import io.taffrail.broker.partition.ReplicaRules;
-import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
@@ -119,11 +118,6 @@ final class SimInvariants {
             @Override
             public FollowerState follower(int brokerId, int leaderEpoch) {
                 return rules.follower(brokerId, leaderEpoch);
-            }
-
-            @Override
-            public TierPlan tiers() {
-                return rules.tiers();
             }
         };
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.controller.decide.Decision;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -71,8 +71,8 @@ final class SimTiers {
         return effects;
     }
 
-    ReplicaRules rules() {
-        return bug.rules();
+    TierPlan plan() {
+        return bug.plan();
     }
 
     /** Returns the decisions of the controllers, and checks each of them. */

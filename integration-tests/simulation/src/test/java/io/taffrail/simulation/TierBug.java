@@ -5,10 +5,6 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.broker.partition.FollowerState;
-import io.taffrail.broker.partition.LeaderState;
-import io.taffrail.broker.partition.LeadershipStart;
-import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
@@ -70,24 +66,8 @@ enum TierBug {
     /** S16: a recovered topic keeps its tier and the old states. */
     TIER_ID_KEPT;
 
-    ReplicaRules rules() {
-        TierPlan plan = new WrongTierPlan(this);
-        return new ReplicaRules() {
-            @Override
-            public LeaderState leader(LeadershipStart start) {
-                return PROTOCOL.leader(start);
-            }
-
-            @Override
-            public FollowerState follower(int brokerId, int leaderEpoch) {
-                return PROTOCOL.follower(brokerId, leaderEpoch);
-            }
-
-            @Override
-            public TierPlan tiers() {
-                return plan;
-            }
-        };
+    TierPlan plan() {
+        return new WrongTierPlan(this);
     }
 
     Decisions decisions() {
