@@ -9,10 +9,12 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noMethods;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.MethodCallTarget;
 import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.core.importer.Location;
@@ -25,7 +27,19 @@ import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -36,6 +50,16 @@ import java.util.stream.Stream;
         packages = "io.taffrail",
         importOptions = {DoNotIncludeTests.class, ArchitectureTest.WithoutGeneratedCode.class})
 class ArchitectureTest {
+    private static final Path PAGE = Path.of("../../ARCHITECTURE.md");
+    private static final Pattern PACKAGE_LINE =
+            Pattern.compile("(?m)^  ([a-z]+)([a-z.]*(?:, \\.[a-z]+)*)  ");
+
+    /** Packages of the product, without the top package of each module and the output of jte. */
+    private static final Pattern INSIDE_A_MODULE =
+            Pattern.compile(
+                    "io\\.taffrail\\.(?!testsupport|cluster|node|benchmark|console\\.templates)"
+                            + "\\w+\\..+");
+
     /** Leaves out the stubs. They are half of all bytecode, and import only protobuf and gRPC. */
     static final class WithoutGeneratedCode implements ImportOption {
         @Override
@@ -146,6 +170,84 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule NO_CYCLES_INSIDE_THE_BROKER =
             slices().matching("io.taffrail.broker.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule EVERY_PACKAGE_OF_THE_BROKER_IS_ON_A_FLOOR =
+            classes()
+                    .that()
+                    .resideInAPackage("io.taffrail.broker..")
+                    .should()
+                    .resideInAnyPackage(packagesOf(floor -> true))
+                    .because("the rule for floors does not see other packages");
+
+    @ArchTest
+    static void noPackageOfTheBrokerImportsFromAHigherFloor(JavaClasses classes) {
+        for (Floor floor : EnumSet.complementOf(EnumSet.of(Floor.ASSEMBLY))) {
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(packagesOf(floor::equals))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(packagesOf(other -> other.isAbove(floor)))
+                    .because("these are above the floor " + floor)
+                    .check(classes);
+        }
+    }
+
+    @ArchTest
+    static final ArchRule THE_PURE_FLOOR_IMPORTS_ONLY_ITSELF_AND_THE_MODEL =
+            noClasses()
+                    .that()
+                    .resideInAnyPackage(packagesOf(Floor.PURE::equals))
+                    .should()
+                    .dependOnClassesThat(
+                            resideInAPackage("io.taffrail..")
+                                    .and(resideOutsideOfPackages("io.taffrail.model.."))
+                                    .and(resideOutsideOfPackages(packagesOf(Floor.PURE::equals))))
+                    .because("the base floor and the other modules use threads, files and gRPC");
+
+    private static String[] packagesOf(Predicate<Floor> which) {
+        return Stream.of(Floor.values())
+                .filter(which)
+                .flatMap(floor -> floor.packages().stream())
+                .toArray(String[]::new);
+    }
+
+    @ArchTest
+    static void thePageNamesEveryPackage(JavaClasses classes) throws IOException {
+        Set<String> packages =
+                classes.stream()
+                        .map(JavaClass::getPackageName)
+                        .filter(INSIDE_A_MODULE.asMatchPredicate())
+                        .collect(Collectors.toCollection(TreeSet::new));
+        assertThat(packages).isNotEmpty();
+        assertThat(packagesIn(Files.readString(PAGE))).containsAll(packages);
+    }
+
+    @ArchTest
+    static void thePageListsThePackagesOfTheBrokerByFloor(JavaClasses classes) throws IOException {
+        String page = Files.readString(PAGE);
+        for (Floor floor : Floor.values()) {
+            Matcher lines = Pattern.compile("(?im)^" + floor + "\\n(  .*\\n)+").matcher(page);
+            assertThat(lines.find()).as("the page has the floor %s", floor).isTrue();
+            assertThat(packagesIn(lines.group()))
+                    .containsExactlyInAnyOrderElementsOf(floor.packages())
+                    .allMatch(classes::containPackage);
+        }
+    }
+
+    /** Returns the packages at the start of indented lines. "cli.top, .console" names two. */
+    private static List<String> packagesIn(String text) {
+        List<String> packages = new ArrayList<>();
+        Matcher line = PACKAGE_LINE.matcher(text);
+        while (line.find()) {
+            String module = "io.taffrail." + line.group(1);
+            for (String rest : line.group(2).split(", ", -1)) {
+                packages.add(module + rest);
+            }
+        }
+        return packages;
+    }
 
     @ArchTest
     static final ArchRule THE_COMMAND_LINE_STARTS_NODES_AND_SEES_NO_MORE_OF_THEM =
