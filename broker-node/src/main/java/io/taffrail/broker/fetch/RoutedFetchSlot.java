@@ -16,6 +16,7 @@ import io.taffrail.broker.forward.FetchLink;
 import io.taffrail.broker.forward.FetchLinks;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.model.Backoff;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;
 import java.util.Optional;
@@ -26,8 +27,8 @@ import java.util.Optional;
  * (P28). Ends with the leadership (P14). On the stream's thread.
  */
 final class RoutedFetchSlot implements FetchSlot {
-    private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
-    private static final long LONGEST_PAUSE_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final Backoff BACKOFF =
+            new Backoff(Duration.ofMillis(250), Duration.ofSeconds(30));
     private static final Demand NO_CREDIT = Demand.newBuilder().setBytes(0).build();
 
     /** Replica that the slot reads at present. */
@@ -56,7 +57,7 @@ final class RoutedFetchSlot implements FetchSlot {
     private Route route; // null before the first and between two
     private Credit sourceCredit; // above the client's while that is in debt from a former source
     private Optional<SlotSource> lastOwn = Optional.empty();
-    private long pauseNanos; // after the last return from a follower
+    private int returns; // from a follower, each soon after the one before
     private long returnedNanos;
     private boolean creditIsFinal;
     private boolean ended;
@@ -122,7 +123,8 @@ final class RoutedFetchSlot implements FetchSlot {
     }
 
     private void moveNearer() {
-        boolean pauses = pauseNanos > 0 && nanoTime() - returnedNanos < pauseNanos;
+        boolean pauses =
+                returns > 0 && nanoTime() - returnedNanos < BACKOFF.after(returns).toNanos();
         if (ended || route instanceof AtOwn || reported.opened().isEmpty() || pauses) {
             return;
         }
@@ -138,8 +140,8 @@ final class RoutedFetchSlot implements FetchSlot {
 
     /** Leaves a follower, and stays away longer if that happens often. */
     private void returnToLeader() {
-        boolean again = pauseNanos > 0 && nanoTime() - returnedNanos < 2 * LONGEST_PAUSE_NANOS;
-        pauseNanos = again ? Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS) : FIRST_PAUSE_NANOS;
+        boolean again = returns > 0 && nanoTime() - returnedNanos < 2 * BACKOFF.longest().toNanos();
+        returns = again ? returns + 1 : 1;
         returnedNanos = nanoTime();
         readAtLeader();
     }

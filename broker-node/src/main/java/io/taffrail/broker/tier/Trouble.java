@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.tier;
 
+import io.taffrail.model.Backoff;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.Optional;
 
 /** Series of failures of one kind of work, which ends with its next success. Thread-safe. */
 final class Trouble {
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(250);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(8);
+    private static final Backoff BACKOFF =
+            new Backoff(Duration.ofMillis(250), Duration.ofSeconds(8));
 
     /** Length of a series from which operators hear of it. Stores fail single requests all day. */
     private static final long REPORTED_NANOS = Duration.ofSeconds(5).toNanos();
@@ -50,11 +51,7 @@ final class Trouble {
 
     /** Returns whether the pause after the last failure is over. It doubles with each one. */
     synchronized boolean mayTry() {
-        long pauseNanos =
-                Math.min(
-                        LONGEST_PAUSE.toNanos(),
-                        FIRST_PAUSE.toNanos() << Math.min(Math.max(0, failures - 1), 10));
-        return failures == 0 || clock.nanoTime() - lastNanos >= pauseNanos;
+        return failures == 0 || clock.nanoTime() - lastNanos >= BACKOFF.after(failures).toNanos();
     }
 
     /** Returns the last failure of the series, or empty if there is none. */

@@ -11,6 +11,7 @@ import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.replication.api.ReplicationTarget.Next;
 import io.taffrail.broker.replication.api.ReplicationTarget.Vouched;
+import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,8 +34,8 @@ import org.slf4j.LoggerFactory;
  */
 final class FetcherSlot {
     private static final Logger LOG = LoggerFactory.getLogger(FetcherSlot.class);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(100);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(2);
+    private static final Backoff BACKOFF =
+            new Backoff(Duration.ofMillis(100), Duration.ofSeconds(2));
 
     /**
      * Maximum time for a leader's answer. The leader may wait 2 s for metadata, and then reads its
@@ -79,9 +80,9 @@ final class FetcherSlot {
     private final ReplicaFetcher fetcher;
     private final int number;
     private final ReplicationTarget target;
-    private final BackOff backOff;
     private final AtomicBoolean woken = new AtomicBoolean();
     private Subscription listening = () -> {};
+    private int pauses; // since the last success
 
     private State state = State.CLOSED;
     private long subscription; // while ASKED or FOLLOWING
@@ -103,7 +104,6 @@ final class FetcherSlot {
         this.fetcher = fetcher;
         this.number = number;
         this.target = target;
-        this.backOff = new BackOff(fetcher.environment().random(), FIRST_PAUSE, LONGEST_PAUSE);
         this.openAtNanos = fetcher.nanoTime();
         this.belongsHereNanos = openAtNanos;
     }
@@ -372,7 +372,7 @@ final class FetcherSlot {
                     batch.forEach(FetcherSlot::consume);
                     if (next == Next.FOLLOW) {
                         opensInARow = 0;
-                        backOff.reset();
+                        pauses = 0;
                     }
                     worked(next);
                 });
@@ -489,7 +489,10 @@ final class FetcherSlot {
 
     /** Keeps the slot closed for a while. */
     private void pause() {
-        openAtNanos = fetcher.nanoTime() + backOff.next().toNanos();
+        pauses++;
+        Duration pause =
+                BACKOFF.withJitterAfter(pauses, fetcher.environment().random().nextDouble());
+        openAtNanos = fetcher.nanoTime() + pause.toNanos();
     }
 
     private void unsubscribe(boolean failed) {

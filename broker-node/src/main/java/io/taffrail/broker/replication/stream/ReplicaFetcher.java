@@ -4,6 +4,7 @@ package io.taffrail.broker.replication.stream;
 import io.grpc.Status;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.stream.StreamThread;
+import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,8 +26,8 @@ import org.slf4j.LoggerFactory;
  */
 final class ReplicaFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFetcher.class);
-    private static final Duration FIRST_PAUSE = Duration.ofMillis(50);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+    private static final Backoff BACKOFF =
+            new Backoff(Duration.ofMillis(50), Duration.ofSeconds(1));
     private static final long TICK_MS = 100;
 
     private final FetcherEnvironment environment;
@@ -35,12 +36,12 @@ final class ReplicaFetcher {
     private final int leaderId;
     private final Traffic traffic;
     private final StreamThread thread;
-    private final BackOff backOff;
     private final Map<Integer, FetcherSlot> slots = new LinkedHashMap<>();
     private final Set<FetcherSlot> busy = new LinkedHashSet<>(); // only these get ticks
     private int nextSlot;
     private Optional<FetcherCall> call = Optional.empty();
     private boolean pausing; // before the next attempt to connect
+    private int pauses; // since the last success
     private Future<?> ticking; // null if there is no replica to follow
     private boolean closed;
 
@@ -61,7 +62,6 @@ final class ReplicaFetcher {
         this.leaderId = leaderId;
         this.traffic = traffic;
         this.thread = StreamThread.on(environment.streams());
-        this.backOff = new BackOff(environment.random(), FIRST_PAUSE, LONGEST_PAUSE);
     }
 
     int leaderId() {
@@ -118,7 +118,7 @@ final class ReplicaFetcher {
         if (slots.isEmpty()) {
             heardNanos = nanoTime(); // the leader could not send anything before
             following = true;
-            backOff.reset();
+            pauses = 0;
             pausing = false; // earlier failures do not matter now
             startTicking();
         }
@@ -186,6 +186,7 @@ final class ReplicaFetcher {
 
     private void pause() {
         pausing = true;
+        pauses++;
         schedule(
                 () -> {
                     pausing = false;
@@ -193,7 +194,7 @@ final class ReplicaFetcher {
                         connect();
                     }
                 },
-                backOff.next());
+                BACKOFF.withJitterAfter(pauses, environment.random().nextDouble()));
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // a late run has no effect
@@ -204,7 +205,7 @@ final class ReplicaFetcher {
     /** Called when the leader has sent a message. */
     void heard() {
         heardNanos = nanoTime();
-        backOff.reset();
+        pauses = 0;
     }
 
     /** Called when a call has ended, for any reason. */
