@@ -22,6 +22,7 @@ import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -196,7 +197,7 @@ final class ClusterQueries {
      * controllers have no leader.
      */
     private static Throwable leaderUnknown(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         return StatusTranslator.fromException(cause)
                 .filter(failure -> failure.error() == LogError.NOT_CONTROLLER)
                 .<Throwable>map(

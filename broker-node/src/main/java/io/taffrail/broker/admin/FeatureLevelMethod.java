@@ -12,6 +12,7 @@ import io.taffrail.api.v1.FinalizeFeatureLevelResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -52,7 +53,7 @@ final class FeatureLevelMethod {
      * the request, and answers that the request is invalid.
      */
     private Throwable explained(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         return Status.fromThrowable(cause).getCode() == Status.Code.INVALID_ARGUMENT
                 ? controllerTooOld()
                 : cause;

@@ -16,6 +16,7 @@ import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.tier.UploadProgress;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -271,7 +272,7 @@ final class RestoreMethod {
                 .whenComplete(
                         (done, thrown) -> {
                             if (thrown != null
-                                    && StatusTranslator.fromException(thrown.getCause())
+                                    && StatusTranslator.fromException(Futures.causeOf(thrown))
                                             .filter(
                                                     failure ->
                                                             failure.error()

@@ -9,6 +9,7 @@ import io.taffrail.api.internal.v1.AdministerTiers;
 import io.taffrail.api.internal.v1.TierCommand;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -85,7 +86,7 @@ final class StoreAdmission {
                                 result.complete(value);
                             } else {
                                 result.completeExceptionally(
-                                        thrown.getCause() instanceof IOException e
+                                        Futures.causeOf(thrown) instanceof IOException e
                                                 ? refusal(
                                                         "this broker cannot use the object store: "
                                                                 + e.getMessage())

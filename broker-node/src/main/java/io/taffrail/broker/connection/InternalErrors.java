@@ -3,7 +3,7 @@ package io.taffrail.broker.connection;
 
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.CompletionException;
+import io.taffrail.model.Futures;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,10 +20,7 @@ public final class InternalErrors {
 
     /** Returns the exception that ends a call of {@code method}. Logs a bug. */
     public static StatusRuntimeException toStatus(Throwable thrown, String method) {
-        Throwable cause = thrown;
-        while (cause instanceof CompletionException && cause.getCause() != null) {
-            cause = cause.getCause();
-        }
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof StatusRuntimeException decided) {
             return decided;
         }

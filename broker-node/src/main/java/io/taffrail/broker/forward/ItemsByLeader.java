@@ -3,6 +3,7 @@ package io.taffrail.broker.forward;
 
 import com.google.common.collect.Lists;
 import io.taffrail.broker.stream.AllOf;
+import io.taffrail.model.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -76,7 +77,7 @@ public final class ItemsByLeader<I> {
                 .exceptionally(
                         thrown -> {
                             for (I item : items.subList(results.size(), items.size())) {
-                                results.add(unanswered.apply(item, thrown.getCause()));
+                                results.add(unanswered.apply(item, Futures.causeOf(thrown)));
                             }
                             return results;
                         });

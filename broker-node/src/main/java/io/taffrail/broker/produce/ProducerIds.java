@@ -6,6 +6,7 @@ import static io.taffrail.model.Invariants.check;
 import io.grpc.Context;
 import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.broker.metadata.ActiveController;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -15,7 +16,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Source of producer ids that never returns the same id twice (P23). The active controller gives
@@ -123,7 +123,7 @@ final class ProducerIds {
     }
 
     private void onFailure(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         List<CompletableFuture<Long>> failed;
         synchronized (this) {
             failed = new ArrayList<>(waiters);

@@ -16,6 +16,7 @@ import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -26,7 +27,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -225,7 +225,7 @@ final class ShareAppends {
 
     /** Returns the outcome of a share that threw, because others may be stored. */
     private static ShareOutcome failed(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof RejectedExecutionException) { // thrown before anything was appended
             return new ShareOutcome.Failed(StatusTranslator.toStatus(StreamFailure.noWorker()));
         }

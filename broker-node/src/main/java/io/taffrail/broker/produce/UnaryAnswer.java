@@ -8,11 +8,11 @@ import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
@@ -74,7 +74,7 @@ final class UnaryAnswer<T> {
      * is logged.
      */
     void reject(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof RefusedException rejected) {
             reject(StatusTranslator.toStatus(rejected.failure()));
         } else if (cause instanceof StatusRuntimeException answered) {

@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.Uninterruptibles;
+import io.taffrail.model.Futures;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,7 +112,7 @@ final class DiskSteps {
                             ended.stream().map(last::remove).toArray(CompletableFuture<?>[]::new))
                     .join();
         } catch (CompletionException e) {
-            Throwables.throwIfInstanceOf(e.getCause(), IOException.class);
+            Throwables.throwIfInstanceOf(Futures.causeOf(e), IOException.class);
             throw e;
         }
     }

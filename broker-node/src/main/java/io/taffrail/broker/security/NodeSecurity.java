@@ -14,6 +14,7 @@ import io.taffrail.broker.http.HttpSecurity;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.server.ApiSecurity;
 import io.taffrail.model.Clock;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.Operation;
@@ -201,7 +202,7 @@ public final class NodeSecurity implements AutoCloseable {
             principal = caller.principal();
             why = caller.lacks(needed);
         } catch (CompletionException e) {
-            why = ((RefusedException) e.getCause()).failure();
+            why = ((RefusedException) Futures.causeOf(e)).failure();
         }
         audit.refused(
                 new AuditLog.Subject(principal, request.getRemoteAddress(), "GET /metrics"), why);

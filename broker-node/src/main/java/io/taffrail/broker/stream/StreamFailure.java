@@ -4,11 +4,11 @@ package io.taffrail.broker.stream;
 import com.google.rpc.Status;
 import io.grpc.Status.Code;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.CodecUnavailableException;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
 import org.slf4j.Logger;
 
 /**
@@ -44,10 +44,8 @@ public final class StreamFailure {
                 log);
     }
 
-    private static Status of(Throwable thrown, String what, Status outOfMemory, Logger log) {
-        if (thrown instanceof CompletionException && thrown.getCause() != null) {
-            return of(thrown.getCause(), what, outOfMemory, log);
-        }
+    private static Status of(Throwable wrapped, String what, Status outOfMemory, Logger log) {
+        Throwable thrown = Futures.causeOf(wrapped);
         if (cause(thrown, OutOfMemoryError.class).isPresent()) {
             log.warn(
                     "{} ended because this process has no memory left for it: {}. Lower"

@@ -28,6 +28,7 @@ import io.taffrail.broker.share.ShareListing;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -37,7 +38,6 @@ import io.taffrail.model.batch.WriterIds;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
@@ -150,7 +150,7 @@ public final class TransactionService {
 
     /** Converts an expected failure to the exception with its status. Returns others unchanged. */
     static Throwable asStatus(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof RefusedException refused) {
             return StatusTranslator.toException(refused.failure());
         }
