@@ -22,4 +22,9 @@ public record TimeLimit(ScheduledExecutorService timer, Duration atMost) {
         }
         return future;
     }
+
+    /** Returns a future that completes when the time is up. */
+    public CompletableFuture<Void> whenOver() {
+        return orElse(new CompletableFuture<>(), null);
+    }
 }

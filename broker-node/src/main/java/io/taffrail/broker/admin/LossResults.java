@@ -8,10 +8,12 @@ import io.taffrail.api.internal.v1.DescribeStorageResponse;
 import io.taffrail.api.internal.v1.LogDamage;
 import io.taffrail.api.internal.v1.PartitionOutcome;
 import io.taffrail.api.v1.AcceptLossResult;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.PartitionEntry;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +21,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Results of one call of AcceptLoss. Asks the leaders for the offsets, and waits until the deadline
@@ -31,7 +32,7 @@ record LossResults(
         ScheduledExecutorService timer,
         boolean validateOnly,
         Deadline deadline) {
-    private static final long ASK_AGAIN_MS = 100;
+    private static final Duration ASK_AGAIN = Duration.ofMillis(100);
 
     /** Result that needs the leader's answer. One thread changes it at a time. */
     private record Pending(AcceptLossResult.Builder result, PartitionEntry after) {}
@@ -105,10 +106,7 @@ record LossResults(
         if (left.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        CompletableFuture<Void> paused = new CompletableFuture<>();
-        var unused =
-                timer.schedule(() -> paused.complete(null), ASK_AGAIN_MS, TimeUnit.MILLISECONDS);
-        return paused.thenCompose(none -> ask(leader, left));
+        return new TimeLimit(timer, ASK_AGAIN).whenOver().thenCompose(none -> ask(leader, left));
     }
 
     /** Fills in the result. Returns false if the leader must be asked again. */

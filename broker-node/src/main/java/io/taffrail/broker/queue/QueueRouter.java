@@ -4,6 +4,7 @@ package io.taffrail.broker.queue;
 import io.grpc.Context;
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.QueueAccess;
 import io.taffrail.broker.metadata.ClusterView;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
@@ -112,10 +112,7 @@ final class QueueRouter {
     }
 
     CompletableFuture<Void> pause() {
-        CompletableFuture<Void> over = new CompletableFuture<>();
-        var unused =
-                timer.schedule(() -> over.complete(null), PAUSE.toMillis(), TimeUnit.MILLISECONDS);
-        return over;
+        return new TimeLimit(timer, PAUSE).whenOver();
     }
 
     /**
