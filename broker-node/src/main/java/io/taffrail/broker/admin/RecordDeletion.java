@@ -162,16 +162,13 @@ final class RecordDeletion {
 
     private static CompletableFuture<DeleteOutcome> delete(
             PartitionLookup lookup, OptionalLong before, boolean validateOnly) {
-        if (lookup instanceof PartitionLookup.Here here) {
-            return validateOnly
-                    ? CompletableFuture.completedFuture(validated(here.leader(), before))
-                    : here.leader().deleteRecords(before);
-        }
-        return CompletableFuture.completedFuture(
-                new DeleteOutcome.Refused(
-                        lookup instanceof Elsewhere elsewhere
-                                ? elsewhere.notLeader()
-                                : ((PartitionLookup.Failed) lookup).failure()));
+        return lookup.matchHere(
+                here ->
+                        validateOnly
+                                ? CompletableFuture.completedFuture(
+                                        validated(here.leader(), before))
+                                : here.leader().deleteRecords(before),
+                failure -> CompletableFuture.completedFuture(new DeleteOutcome.Refused(failure)));
     }
 
     /** Returns the result that the leader would give now, for {@code validate_only}. */

@@ -95,19 +95,14 @@ final class ListOffsetsCall {
                     .partitions()
                     .find(lookup.query())
                     .thenAccept(
-                            found -> {
-                                PartitionLookup where = found.withForwarding(mayForward);
-                                if (where instanceof PartitionLookup.Elsewhere leader) {
-                                    elsewhere.add(leader, asked, answer);
-                                } else if (where instanceof PartitionLookup.Here here) {
-                                    answerIfLeading(lookup, here, request, answer);
-                                } else {
-                                    refuse(
-                                            asked,
-                                            ((PartitionLookup.Failed) where).failure(),
-                                            answer);
-                                }
-                            });
+                            found ->
+                                    found.withForwarding(mayForward)
+                                            .handle(
+                                                    here ->
+                                                            answerIfLeading(
+                                                                    lookup, here, request, answer),
+                                                    leader -> elsewhere.add(leader, asked, answer),
+                                                    failure -> refuse(asked, failure, answer)));
         } catch (RefusedException e) {
             refuse(asked, e.failure(), answer);
             return answer;

@@ -111,14 +111,13 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
         PartitionLookup lookup =
                 found.withForwarding(terms.mayForward() || open.getAllowFollower());
-        if (lookup instanceof PartitionLookup.Failed failed) {
-            fail(failed.failure());
-        } else if (lookup instanceof PartitionLookup.Elsewhere elsewhere) {
-            release();
-            ledElsewhere.accept(elsewhere, credit);
-        } else {
-            use(ReadableLog.of((PartitionLookup.Here) lookup, open.getIsolation()));
-        }
+        lookup.handle(
+                here -> use(ReadableLog.of(here, open.getIsolation())),
+                elsewhere -> {
+                    release();
+                    ledElsewhere.accept(elsewhere, credit);
+                },
+                this::fail);
     }
 
     /** Called when the partition has changed, from any thread. Several calls cause one step. */

@@ -117,15 +117,16 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     }
 
     private void onLookup(PartitionLookup lookup) {
-        if (lookup instanceof PartitionLookup.Here led) {
-            ReadableLog log = ReadableLog.of(led, bounds.asked().getIsolation());
-            readers = log.queues().reads(ofConnection);
-            later(() -> readOf(log).begin(maxWait));
-        } else if (lookup instanceof Elsewhere there) {
-            later(() -> route(there));
-        } else {
-            later(() -> fail(((PartitionLookup.Failed) lookup).failure()));
-        }
+        lookup.handle(
+                this::onLedHere,
+                there -> later(() -> route(there)),
+                failure -> later(() -> fail(failure)));
+    }
+
+    private void onLedHere(PartitionLookup.Here led) {
+        ReadableLog log = ReadableLog.of(led, bounds.asked().getIsolation());
+        readers = log.queues().reads(ofConnection);
+        later(() -> readOf(log).begin(maxWait));
     }
 
     /**
@@ -304,18 +305,10 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
         elsewhere = asked;
         var unused =
                 asked.thenAccept(
-                        outcome -> {
-                            if (outcome instanceof ForwardOutcome.Answered<ReadResponse> answered) {
-                                later(() -> onAnswer.accept(answered.answer()));
-                            } else {
-                                later(
-                                        () ->
-                                                onError.accept(
-                                                        ((ForwardOutcome.Failed<ReadResponse>)
-                                                                        outcome)
-                                                                .why()));
-                            }
-                        });
+                        outcome ->
+                                outcome.handle(
+                                        answer -> later(() -> onAnswer.accept(answer)),
+                                        why -> later(() -> onError.accept(why))));
     }
 
     private void passOn(ReadResponse answer) {

@@ -97,18 +97,18 @@ final class LeaderProduceSlot implements ProduceSlot {
         if (!(state instanceof Opening)) {
             return;
         }
-        PartitionLookup lookup = found.withForwarding(terms.mayForward());
-        if (lookup instanceof PartitionLookup.Failed failure) {
-            fail(failure.failure());
-        } else if (lookup instanceof PartitionLookup.Elsewhere leader) {
-            owner.onLedElsewhere(this, terms, leader);
-        } else {
-            PartitionLeader leader = ((PartitionLookup.Here) lookup).leader();
-            state = new Open(leader, leader.subscribe(() -> onChange(leader)));
-            announce(leader);
-            onLeaderChanged(); // it may have ended before the subscription
-            advance();
-        }
+        found.withForwarding(terms.mayForward())
+                .handle(
+                        here -> openAt(here.leader()),
+                        leader -> owner.onLedElsewhere(this, terms, leader),
+                        this::fail);
+    }
+
+    private void openAt(PartitionLeader leader) {
+        state = new Open(leader, leader.subscribe(() -> onChange(leader)));
+        announce(leader);
+        onLeaderChanged(); // it may have ended before the subscription
+        advance();
     }
 
     /** Passes all waiting requests to the slot that replaces this one. */

@@ -40,20 +40,22 @@ public final class OwnAppends {
         return services.partitions()
                 .find(partition)
                 .thenCompose(
-                        found -> {
-                            if (found instanceof PartitionLookup.Here here) {
-                                return writes.append(() -> append(here.leader(), batch))
-                                        .orElseGet(
-                                                () ->
-                                                        failed(
-                                                                LogFailure.of(
-                                                                        LogError.SHUTTING_DOWN,
-                                                                        "this broker is stopping")));
-                            }
-                            return found instanceof PartitionLookup.Elsewhere leader
-                                    ? forward(leader, batch)
-                                    : failed(((PartitionLookup.Failed) found).failure());
-                        });
+                        found ->
+                                found.match(
+                                        here -> appendUnlessStopping(here.leader(), batch),
+                                        leader -> forward(leader, batch),
+                                        OwnAppends::failed));
+    }
+
+    private CompletableFuture<Optional<LogFailure>> appendUnlessStopping(
+            PartitionLeader leader, ProducedBatch batch) {
+        return writes.append(() -> append(leader, batch))
+                .orElseGet(
+                        () ->
+                                failed(
+                                        LogFailure.of(
+                                                LogError.SHUTTING_DOWN,
+                                                "this broker is stopping")));
     }
 
     private static CompletableFuture<Optional<LogFailure>> append(

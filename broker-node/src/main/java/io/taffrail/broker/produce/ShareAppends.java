@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
-import com.google.rpc.Status;
 import io.grpc.Deadline;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ProduceRequest;
@@ -202,14 +201,16 @@ final class ShareAppends {
 
     private static ShareOutcome outcome(
             ForwardOutcome<ForwardedAck> outcome, PlainRecords records) {
-        if (outcome instanceof ForwardOutcome.Answered<ForwardedAck> answered) {
-            return ShareOutcome.Appended.of(records.count(), answered.answer());
-        }
-        Status why = ((ForwardOutcome.Failed<ForwardedAck>) outcome).why();
-        return new ShareOutcome.Failed(
-                StatusTranslator.fromStatus(why)
-                        .map(failure -> StatusTranslator.toStatus(records.locate(failure)))
-                        .orElse(why));
+        return outcome.match(
+                ack -> ShareOutcome.Appended.of(records.count(), ack),
+                why ->
+                        new ShareOutcome.Failed(
+                                StatusTranslator.fromStatus(why)
+                                        .map(
+                                                failure ->
+                                                        StatusTranslator.toStatus(
+                                                                records.locate(failure)))
+                                        .orElse(why)));
     }
 
     private boolean isLate() {

@@ -125,12 +125,7 @@ public final class ShareLeaders {
                         .map(
                                 task ->
                                         find(task, OptionalInt.of(task.getKnownEpoch()))
-                                                .thenCompose(
-                                                        found ->
-                                                                run(
-                                                                        task,
-                                                                        found.withForwarding(
-                                                                                false))))
+                                                .thenCompose(found -> run(task, found)))
                         .toList();
         return AllOf.list(results)
                 .thenApply(all -> AskLeaderResponse.newBuilder().addAllResults(all).build());
@@ -159,11 +154,14 @@ public final class ShareLeaders {
     }
 
     private static CompletableFuture<ShareResult> run(ShareTask task, PartitionLookup found) {
-        if (found instanceof PartitionLookup.Failed failed) {
-            return CompletableFuture.completedFuture(
-                    failed(StatusTranslator.toStatus(failed.failure())));
-        }
-        LeaderShares shares = ((PartitionLookup.Here) found).leader().shares();
+        return found.matchHere(
+                here -> run(task, here.leader().shares()),
+                failure ->
+                        CompletableFuture.completedFuture(
+                                failed(StatusTranslator.toStatus(failure))));
+    }
+
+    private static CompletableFuture<ShareResult> run(ShareTask task, LeaderShares shares) {
         TransactionId id = new TransactionId(task.getProducerId(), task.getShare().getNumber());
         return (task.getMark() ? mark(shares, id, task) : check(shares, id, task))
                 .exceptionally(ShareLeaders::failed);

@@ -39,6 +39,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;
 import java.util.Optional;
@@ -147,31 +148,44 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
             Caller caller,
             Listener listener,
             Executor callbacks) {
-        if (found instanceof PartitionLookup.Here here) {
-            return coordinators
-                    .of(here.leader())
-                    .thenApply(
-                            coordinator -> {
-                                lease.end();
-                                return coordinator.join(
-                                        request, caller, new MemberStream(listener, callbacks));
-                            });
-        }
-        if (found instanceof PartitionLookup.Elsewhere leader) {
-            AttendRequest first =
-                    AttendRequest.newBuilder()
-                            .setAddress(caller.address())
-                            .setPrincipal(caller.principal().orElse(""))
-                            .setRequest(request)
-                            .build();
-            return CompletableFuture.completedFuture(
-                    new RemoteLink(
-                            forwarding.attend(
-                                    first, leader, new RemoteListener(listener, lease), callbacks),
-                            lease));
-        }
-        return CompletableFuture.failedFuture(
-                StatusTranslator.toException(((PartitionLookup.Failed) found).failure()));
+        return found.match(
+                here ->
+                        coordinators
+                                .of(here.leader())
+                                .thenApply(
+                                        coordinator -> {
+                                            lease.end();
+                                            return coordinator.join(
+                                                    request,
+                                                    caller,
+                                                    new MemberStream(listener, callbacks));
+                                        }),
+                leader ->
+                        CompletableFuture.completedFuture(
+                                attend(leader, request, lease, caller, listener, callbacks)),
+                GroupRouter::failed);
+    }
+
+    private MemberLink attend(
+            PartitionLookup.Elsewhere leader,
+            JoinRequest request,
+            Lease lease,
+            Caller caller,
+            Listener listener,
+            Executor callbacks) {
+        AttendRequest first =
+                AttendRequest.newBuilder()
+                        .setAddress(caller.address())
+                        .setPrincipal(caller.principal().orElse(""))
+                        .setRequest(request)
+                        .build();
+        return new RemoteLink(
+                forwarding.attend(first, leader, new RemoteListener(listener, lease), callbacks),
+                lease);
+    }
+
+    private static <T> CompletableFuture<T> failed(LogFailure failure) {
+        return CompletableFuture.failedFuture(StatusTranslator.toException(failure));
     }
 
     private record RemoteLink(AttendLink link, Lease lease) implements MemberLink {
@@ -232,13 +246,11 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
      * @throws StatusRuntimeException if another broker leads the partition, or none
      */
     static PartitionLeader here(PartitionLookup found) {
-        if (found instanceof PartitionLookup.Here here) {
-            return here.leader();
-        }
-        throw StatusTranslator.toException(
-                found instanceof PartitionLookup.Elsewhere elsewhere
-                        ? elsewhere.notLeader()
-                        : ((PartitionLookup.Failed) found).failure());
+        return found.matchHere(
+                PartitionLookup.Here::leader,
+                failure -> {
+                    throw StatusTranslator.toException(failure);
+                });
     }
 
     // Single requests
@@ -356,22 +368,18 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
             int partition, AskCoordinatorRequest request) {
         return partitions
                 .find(GroupTopic.query(partition))
-                .thenCompose(
-                        found -> {
-                            if (found instanceof PartitionLookup.Here here) {
-                                return coordinators
-                                        .of(here.leader())
-                                        .thenCompose(
-                                                coordinator ->
-                                                        answers.answer(coordinator, request));
-                            }
-                            if (found instanceof PartitionLookup.Elsewhere leader) {
-                                return forward(request, leader).thenCompose(GroupRouter::answer);
-                            }
-                            return CompletableFuture.failedFuture(
-                                    StatusTranslator.toException(
-                                            ((PartitionLookup.Failed) found).failure()));
-                        });
+                .thenCompose(found -> askAt(found, request));
+    }
+
+    private CompletableFuture<AskCoordinatorResponse> askAt(
+            PartitionLookup found, AskCoordinatorRequest request) {
+        return found.match(
+                here ->
+                        coordinators
+                                .of(here.leader())
+                                .thenCompose(coordinator -> answers.answer(coordinator, request)),
+                leader -> forward(request, leader).thenCompose(GroupRouter::answer),
+                GroupRouter::failed);
     }
 
     /**
@@ -397,10 +405,8 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
 
     private static CompletableFuture<AskCoordinatorResponse> answer(
             ForwardOutcome<AskCoordinatorResponse> outcome) {
-        if (outcome instanceof ForwardOutcome.Answered<AskCoordinatorResponse> answered) {
-            return CompletableFuture.completedFuture(answered.answer());
-        }
-        Status why = ((ForwardOutcome.Failed<AskCoordinatorResponse>) outcome).why();
-        return CompletableFuture.failedFuture(StatusTranslator.toException(why));
+        return outcome.match(
+                CompletableFuture::completedFuture,
+                why -> CompletableFuture.failedFuture(StatusTranslator.toException(why)));
     }
 }

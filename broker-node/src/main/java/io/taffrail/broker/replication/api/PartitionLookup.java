@@ -5,6 +5,8 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
+import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** Result of the search for a partition's leader. */
 public sealed interface PartitionLookup {
@@ -29,6 +31,9 @@ public sealed interface PartitionLookup {
         }
     }
 
+    /** No leader was found, or it is unknown: UNKNOWN_TOPIC, LEADER_UNKNOWN or SHUTTING_DOWN. */
+    record Failed(LogFailure failure) implements PartitionLookup {}
+
     /** Returns NOT_LEADER instead of another broker if the request must not be forwarded. */
     default PartitionLookup withForwarding(boolean mayForward) {
         return !mayForward && this instanceof Elsewhere elsewhere
@@ -36,6 +41,33 @@ public sealed interface PartitionLookup {
                 : this;
     }
 
-    /** No leader was found, or it is unknown: UNKNOWN_TOPIC, LEADER_UNKNOWN or SHUTTING_DOWN. */
-    record Failed(LogFailure failure) implements PartitionLookup {}
+    /** Returns the result of the function for this case. */
+    default <R> R match(
+            Function<Here, R> ifHere,
+            Function<Elsewhere, R> ifElsewhere,
+            Function<LogFailure, R> ifFailed) {
+        if (this instanceof Here here) {
+            return ifHere.apply(here);
+        }
+        return this instanceof Elsewhere elsewhere
+                ? ifElsewhere.apply(elsewhere)
+                : ifFailed.apply(((Failed) this).failure());
+    }
+
+    /** Returns the result for a request that is never forwarded: another leader is NOT_LEADER. */
+    default <R> R matchHere(Function<Here, R> ifHere, Function<LogFailure, R> otherwise) {
+        return match(ifHere, elsewhere -> otherwise.apply(elsewhere.notLeader()), otherwise);
+    }
+
+    /** Runs the action for this case. */
+    default void handle(
+            Consumer<Here> ifHere, Consumer<Elsewhere> ifElsewhere, Consumer<LogFailure> ifFailed) {
+        if (this instanceof Here here) {
+            ifHere.accept(here);
+        } else if (this instanceof Elsewhere elsewhere) {
+            ifElsewhere.accept(elsewhere);
+        } else {
+            ifFailed.accept(((Failed) this).failure());
+        }
+    }
 }
