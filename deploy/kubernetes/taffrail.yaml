@@ -149,7 +149,7 @@ metadata:
     app.kubernetes.io/version: "1.1.0"
   annotations:
     # tells the next upgrade whether it restarts the pods
-    taffrail.io/pod-checksum: "7cbf1ede08437a4b0811dd4e1587509c4763e859f4e59b355f7b251e6bf81868"
+    taffrail.io/pod-checksum: "0ea09b16bf6703bb6edec5ae6720d9127161b194fc6a224e3ef9bf91c59aec6f"
 spec:
   replicas: 3
   serviceName: taffrail-nodes
