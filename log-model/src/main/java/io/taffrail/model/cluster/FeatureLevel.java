@@ -94,7 +94,7 @@ public final class FeatureLevel {
     public static final int QUEUES = 4;
 
     /** Highest level that this software supports. */
-    public static final int MAX = 4;
+    public static final int MAX = 5;
 
     private FeatureLevel() {}
 
