@@ -125,7 +125,7 @@ class LongRunIT {
                         "topic.delete.retention.ms=" + RETENTION.toMillis());
     }
 
-    /** Returns the settings that need the finalized upgrade. */
+    /** Returns the settings that the nodes get after the upgrade. */
     private List<String> newSettings(int node) {
         return List.of(
                 "tier.store=" + store(),

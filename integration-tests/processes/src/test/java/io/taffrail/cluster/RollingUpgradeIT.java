@@ -84,11 +84,13 @@ class RollingUpgradeIT {
                     .contains(
                             "feature level " + release.featureLevel(),
                             "run 'taffrail cluster finalize'");
-            Operator.Command tiered =
-                    operator.run(
-                            "topic", "create", "old", "--config", "remote.storage.enable=true");
-            assertThat(tiered.exitCode()).isEqualTo(1);
-            assertThat(tiered.err()).contains("remote.storage.enable needs feature level 4");
+            if (!release.hasQueuesAndTiers()) {
+                Operator.Command tiered =
+                        operator.run(
+                                "topic", "create", "old", "--config", "remote.storage.enable=true");
+                assertThat(tiered.exitCode()).isEqualTo(1);
+                assertThat(tiered.err()).contains("remote.storage.enable needs feature level 4");
+            }
             assertThat(operator.done("cluster", "finalize", "--dry-run").err())
                     .contains("all nodes support feature level " + FeatureLevel.MAX);
             assertThat(operator.done("cluster", "finalize").err())

@@ -15,20 +15,24 @@ import java.util.TreeSet;
 
 /**
  * Sender of the requests in {@code console.txt}. A line is {@code STATUS GET PATH} or {@code STATUS
- * POST PATH FORM}.
+ * POST PATH [FORM]}.
  */
 final class ConsoleRoutes {
     private ConsoleRoutes() {}
 
     /**
-     * Creates the topics and the group that the lines name, and returns the lines with the
-     * console's statuses.
+     * Creates the topics, the group and the queues that the lines name, and returns the lines with
+     * the console's statuses.
      */
-    static SortedSet<String> answers(String url, NodeProcess node, SortedSet<String> lines)
+    static SortedSet<String> answers(
+            String url, NodeProcess node, Release release, SortedSet<String> lines)
             throws Exception {
-        Offer.storeAndRead(node, "released-console", Release.latest());
+        Offer.storeAndRead(node, "released-console", release);
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             TaffrailClient.await(client.admin().createTopic(NewTopic.named("released-unused")));
+            if (release.hasQueuesAndTiers()) {
+                Offer.createQueue(client, "released-unused-queue", "released-console");
+            }
         }
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         SortedSet<String> answers = new TreeSet<>();
@@ -38,7 +42,7 @@ final class ConsoleRoutes {
             if (words[1].equals("POST")) {
                 request.header("Origin", url)
                         .header("Content-Type", "application/x-www-form-urlencoded")
-                        .POST(BodyPublishers.ofString(words[3]));
+                        .POST(BodyPublishers.ofString(words.length > 3 ? words[3] : ""));
             }
             int status = http.send(request.build(), BodyHandlers.discarding()).statusCode();
             answers.add(status + line.substring(words[0].length()));

@@ -16,6 +16,7 @@ import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -26,9 +27,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Server of AdminService, GroupService and TransactionService that ignores requests and gives the
- * answers of a {@link JsonCase}. A method repeats its answers in turn. A stream ends after each
- * answer, and is refused after the last. Thread-safe.
+ * Server of AdminService, GroupService, TransactionService and QueueService that ignores requests
+ * and gives the answers of a {@link JsonCase}. A method repeats its answers in turn. A stream ends
+ * after each answer, and is refused after the last. Thread-safe.
  */
 final class FixedAnswers implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
@@ -45,6 +46,7 @@ final class FixedAnswers implements AutoCloseable {
                     .addService(service(AdminServiceGrpc.getServiceDescriptor()))
                     .addService(service(GroupServiceGrpc.getServiceDescriptor()))
                     .addService(service(TransactionServiceGrpc.getServiceDescriptor()))
+                    .addService(service(QueueServiceGrpc.getServiceDescriptor()))
                     .build();
 
     private final Map<String, Integer> calls = new HashMap<>();

@@ -34,6 +34,12 @@ import java.util.stream.Stream;
 final class GroupsAndRules {
     private static final List<String> ROUNDS = List.of("early", "late");
     private static final String TOPIC = ReleasedData.PLAIN;
+    private static final List<String> OTHER_GROUPS =
+            List.of(
+                    KafkaGroup.ID,
+                    RecordedTransactions.TOPIC,
+                    RecordedAborts.TOPIC,
+                    RecordedTier.TOPIC);
 
     private GroupsAndRules() {}
 
@@ -103,10 +109,7 @@ final class GroupsAndRules {
             assertThat(progress(admin, odd(release) + round).metadata()).isEqualTo("note");
         }
         assertThat(await(admin.listGroups("")))
-                .filteredOn(
-                        group ->
-                                !List.of(KafkaGroup.ID, RecordedTransactions.TOPIC)
-                                        .contains(group.groupId()))
+                .filteredOn(group -> !OTHER_GROUPS.contains(group.groupId()))
                 .hasSize(6);
     }
 

@@ -9,6 +9,7 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
@@ -149,20 +150,28 @@ final class Offer {
     static void use(NodeProcess node, String topic, Release release) throws Exception {
         storeAndRead(node, topic, release);
         if (release.hasGroupsAndRules()) {
-            Deadline.await(
-                    "the group has metrics",
-                    () ->
-                            node.get("/metrics")
-                                    .body()
-                                    .lines()
-                                    .anyMatch(
-                                            line ->
-                                                    line.startsWith("taffrail_group_lag")
-                                                            && line.contains(topic)));
+            awaitMetric(node, "taffrail_group_lag", topic);
+        }
+        if (release.hasQueuesAndTiers()) {
+            awaitMetric(node, "taffrail_queue_retention_used_ratio", topic);
+            awaitMetric(node, "taffrail_queue_dead_letters", topic);
         }
     }
 
-    /** Creates a topic with a record, and a group of the same name if the release has groups. */
+    private static void awaitMetric(NodeProcess node, String name, String label) throws Exception {
+        Deadline.await(
+                label + " has the metric " + name,
+                () ->
+                        node.get("/metrics")
+                                .body()
+                                .lines()
+                                .anyMatch(line -> line.startsWith(name) && line.contains(label)));
+    }
+
+    /**
+     * Creates a topic with a record. If the release has them, also creates a group of the same
+     * name, and the queue {@code TOPIC-queue}.
+     */
     static void storeAndRead(NodeProcess node, String topic, Release release) {
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
                 Producer producer = client.newProducer();
@@ -178,6 +187,14 @@ final class Offer {
                     member.commit(member.poll(Duration.ofSeconds(60)).get(0));
                 }
             }
+            if (release.hasQueuesAndTiers()) {
+                createQueue(client, topic + "-queue", topic);
+            }
         }
+    }
+
+    static void createQueue(TaffrailClient client, String queue, String topic) {
+        TaffrailClient.await(
+                client.admin().createQueue(queue, QueueSettings.of(topic), StartFrom.earliest()));
     }
 }

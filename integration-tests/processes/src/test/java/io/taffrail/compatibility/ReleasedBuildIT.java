@@ -135,7 +135,10 @@ class ReleasedBuildIT {
                 compare(
                         ReleasedNames.CONSOLE,
                         ConsoleRoutes.answers(
-                                console.address(), own, ReleasedNames.CONSOLE.read(release)));
+                                console.address(),
+                                own,
+                                release,
+                                ReleasedNames.CONSOLE.read(release)));
                 compare(
                         ReleasedNames.GATEWAY,
                         Offer.kafkaRequests(HostPort.parse(gateway.address())));
@@ -246,6 +249,7 @@ class ReleasedBuildIT {
 
     /** {@link ReleasedDataIT} opens this directory. */
     @Test
+    @Order(2) // the JSON cases read its object store
     @EnabledIfSystemProperty(named = "released.write", matches = "true")
     void writesTheDataDirectory(@TempDir Path other) throws Exception {
         assumeTrue(release == Release.latest());

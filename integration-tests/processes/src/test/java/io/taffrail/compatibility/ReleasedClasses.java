@@ -15,6 +15,7 @@ import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.extension.Extension;
 
 /**
  * Classes of a released build in this process, which saves the start of a JVM for each command.
@@ -26,6 +27,8 @@ record ReleasedClasses(ClassLoader loader) implements ReleasedJson.Program {
         for (String entry : PublicClasses.entries(released.classPath())) {
             urls.add(Path.of(entry).toUri().toURL());
         }
+        // The client's extension for JUnit needs this library, which its user supplies.
+        urls.add(Extension.class.getProtectionDomain().getCodeSource().getLocation());
         return new ReleasedClasses(
                 new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
     }

@@ -40,7 +40,8 @@ import java.util.stream.Stream;
 /**
  * Data directory that a node of a released build wrote, with a list of its records. The node had
  * three topics, an idempotent producer and, since the second release, {@link GroupsAndRules}. Since
- * the third, it also had {@link RecordedTransactions} and a {@link KafkaGroup}. It was stopped
+ * the third, it also had {@link RecordedTransactions} and a {@link KafkaGroup}, and since the
+ * fourth {@link RecordedAborts}, a {@link RecordedTier} and a {@link RecordedQueue}. It was stopped
  * once, and killed at the end.
  */
 final class ReleasedData {
@@ -125,9 +126,11 @@ final class ReleasedData {
             }
             producer = fill(first, producer);
             Deadline.await(
-                    "a record is compacted", () -> records(first, COMPACTED).size() < EACH_TIME);
+                    "a record is compacted", () -> read(first, COMPACTED).size() < EACH_TIME);
             GroupsAndRules.write(release, first, 0);
             RecordedTransactions.write(first, "early");
+            RecordedAborts.write(first);
+            RecordedTier.write(first);
             first.terminate();
         }
         NodeProcess second = node(folder, released, SETTINGS.get(1));
@@ -139,13 +142,21 @@ final class ReleasedData {
                 assertThat(KafkaGroup.processOne(gateway.address())).isZero();
             }
             RecordedTransactions.write(second, "late");
-            writeAndCutPower(second);
+            try (NodeChannel worker = NodeChannel.to(second)) {
+                RecordedQueue.write(release, second, worker);
+                writeAndCutPower(second);
+            }
         }
         Files.write(release.recorded(FILES), DirectoryListing.of(second.data()));
         Files.writeString(release.recorded(TIME), Instant.now() + "\n");
         try (second) { // the released build must recover this state too
             second.start();
             RecordedTransactions.check(second);
+            RecordedAborts.check(second);
+            RecordedTier.check(second);
+            try (TaffrailClient client = TaffrailClient.connect(second.api().toString())) {
+                RecordedQueue.check(second, client.admin());
+            }
         }
     }
 
@@ -245,23 +256,24 @@ final class ReleasedData {
     static List<String> records(NodeProcess node) {
         List<String> all = new ArrayList<>();
         for (String topic : List.of(PLAIN, COMPACTED, COMPRESSED)) {
-            all.addAll(records(node, topic));
+            read(node, topic).forEach(record -> all.add(line(record)));
         }
         return all;
     }
 
-    private static List<String> records(NodeProcess node, String topic) {
-        List<String> lines = new ArrayList<>();
+    /** Returns the committed records of a topic's first partition. */
+    static List<ConsumerRecord> read(NodeProcess node, String topic) {
+        List<ConsumerRecord> records = new ArrayList<>();
         PartitionRef partition = PartitionRef.of(topic, 0);
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
                 Consumer consumer = client.newConsumer()) {
             long end = consumer.endOffsets(List.of(partition)).get(partition);
             consumer.assign(partition, StartFrom.earliest(), end);
             while (!consumer.isFinished()) {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> lines.add(line(record)));
+                consumer.poll(Duration.ofMillis(100)).forEach(records::add);
             }
         }
-        return lines;
+        return records;
     }
 
     private static String line(ConsumerRecord record) {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
 import io.taffrail.compatibility.ReleasedData.IdempotentProducer;
 import io.taffrail.kafka.GatewaySettings;
 import io.taffrail.kafka.GatewaySettings.ClusterFiles;
@@ -15,9 +16,12 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.security.SecuredNode;
+import io.taffrail.testsupport.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -41,16 +45,38 @@ class ReleasedDataIT {
             assertThat(added.getDuplicate()).isFalse();
             assertThat(added.getOffset()).isEqualTo(producer.next());
             try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
-                if (release.hasTransactions()) {
-                    finalizeWithTransactionsAndKafkaGroup(node, client.admin(), release);
+                Admin admin = client.admin();
+                if (release.hasQueuesAndTiers()) {
+                    finalizeWithQueueTierAndAborts(node, admin, release);
+                } else if (release.hasTransactions()) {
+                    finalizeWithTransactionsAndKafkaGroup(node, admin, release);
                 } else {
-                    finalizeUpgrade(client.admin(), release);
+                    finalizeUpgrade(admin, release);
                 }
             }
             assertThat(ReleasedData.records(node))
                     .containsSubsequence(ReleasedData.expectedRecords(release));
             assertThat(producer.send(node, producer.next()).getDuplicate()).isTrue();
         }
+    }
+
+    private void finalizeWithQueueTierAndAborts(NodeProcess node, Admin admin, Release release)
+            throws Exception {
+        RecordedQueue.check(node, admin);
+        RecordedQueue.finishDueTasks(release, node, admin);
+        RecordedTier.check(node);
+        RecordedAborts.check(node);
+        Path recorded = folder.resolve("recorded");
+        ReleasedData.unpack(release, recorded);
+        assertThat(RecordedAborts.files(node.data()))
+                .as("the reader has used the recorded ranges, and rebuilt none")
+                .isEqualTo(RecordedAborts.files(recorded));
+
+        finalizeWithTransactionsAndKafkaGroup(node, admin, release);
+
+        RecordedQueue.redrive(node, admin);
+        RecordedTier.continueUploading(node);
+        RecordedAborts.continueWriting(node);
     }
 
     private static void finalizeWithTransactionsAndKafkaGroup(
@@ -83,6 +109,20 @@ class ReleasedDataIT {
                 .containsExactlyElementsOf(RecordedTransactions.IN_SEGMENTS);
     }
 
+    /** Runs without the backdated clock, because that node has no listener for Kafka. */
+    @Test
+    @Tag("upgrade")
+    void aNodeRefusesKafkaListenBelowItsLevel() throws Exception {
+        ReleasedData.unpack(Release.THIRD, folder.resolve("data"));
+        try (NodeProcess node =
+                NodeProcess.prepare(
+                        folder, "disk.reserve.bytes=0", "kafka.listen=" + FreePorts.next())) {
+            node.launch();
+            assertThat(node.awaitEnd()).isNotZero();
+            assertThat(node.log()).contains("kafka.listen needs feature level 4");
+        }
+    }
+
     @ParameterizedTest
     @EnumSource(from = "SECOND")
     void keepsGroupsRulesAndQuotasAndEnforcesTheRules(Release release) throws Exception {
@@ -105,6 +145,11 @@ class ReleasedDataIT {
         assertThat(TaffrailClient.await(admin.describeCluster()).featureLevel())
                 .as("level of the released build")
                 .isEqualTo(release.featureLevel());
+        if (!release.hasQueuesAndTiers()) {
+            NewTopic tiered = NewTopic.named("early").withConfig("remote.storage.enable", "true");
+            assertThatThrownBy(() -> TaffrailClient.await(admin.createTopic(tiered)))
+                    .hasMessageContaining("remote.storage.enable needs feature level 4");
+        }
         TaffrailClient.await(admin.finalizeFeatureLevel(false));
         assertThat(TaffrailClient.await(admin.describeCluster()).featureLevel())
                 .isEqualTo(FeatureLevel.MAX);

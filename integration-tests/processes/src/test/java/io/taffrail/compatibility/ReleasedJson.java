@@ -50,7 +50,7 @@ final class ReleasedJson {
         return outputs;
     }
 
-    /** Unpacks data that every build can read, and returns files by their names in commands. */
+    /** Unpacks recorded data, and returns files by their names in commands. */
     private static Map<String, Path> files(Path folder) throws IOException {
         ReleasedData.unpack(Release.FIRST, folder.resolve("sound"));
         ReleasedData.unpack(Release.FIRST, folder.resolve("damaged"));
@@ -62,6 +62,10 @@ final class ReleasedJson {
         Files.write(first, bytes);
         Files.delete(damaged.resolve("00000000000000000012.log"));
         return Map.of(
+                "{store}",
+                store(folder.resolve("tiered")),
+                "{incomplete}",
+                withoutFirstObject(store(folder.resolve("incomplete"))),
                 "{plain}",
                 log(folder.resolve("sound"), "plain"),
                 "{compacted}",
@@ -76,6 +80,21 @@ final class ReleasedJson {
                 JsonCase.FILE.resolveSibling("report.json"),
                 "{wanted}",
                 JsonCase.FILE.resolveSibling("wanted.yaml"));
+    }
+
+    private static Path store(Path data) throws IOException {
+        ReleasedData.unpack(Release.FOURTH, data);
+        return RecordedTier.store(data);
+    }
+
+    private static Path withoutFirstObject(Path store) throws IOException {
+        try (Stream<Path> files = Files.walk(store)) {
+            Files.delete(
+                    files.filter(file -> file.toString().endsWith(".data"))
+                            .min(Path::compareTo)
+                            .orElseThrow());
+        }
+        return store;
     }
 
     static Path log(Path data, String topic) throws IOException {

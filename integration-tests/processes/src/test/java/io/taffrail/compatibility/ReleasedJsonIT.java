@@ -32,6 +32,9 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Checks that commands print the JSON that the released builds print. */
 @ExtendWith(SharedNode.class)
 class ReleasedJsonIT {
+    /** Command that no case can run, because it reads a service account from a fixed path. */
+    private static final String ONLY_IN_A_POD = "taffrail kuberneteslabel ";
+
     @TestFactory
     List<DynamicTest> keepsTheOutput(NodeProcess node, @TempDir Path folder) throws Exception {
         Map<String, JsonOutput> outputs =
@@ -129,6 +132,9 @@ class ReleasedJsonIT {
                 .filteredOn(each -> !recorded.get(each.title()).lines().isEmpty())
                 .map(each -> each.commandIn(options) + " --output VALUE")
                 .containsAll(
-                        options.stream().filter(name -> name.endsWith(" --output VALUE")).toList());
+                        options.stream()
+                                .filter(name -> name.endsWith(" --output VALUE"))
+                                .filter(name -> !name.startsWith(ONLY_IN_A_POD))
+                                .toList());
     }
 }

@@ -84,7 +84,8 @@ class ReleasedNamesIT {
         try (Console console =
                 Console.start(settings, out -> record -> out.write(record.value()))) {
             ReleasedNames.CONSOLE.requireAllIn(
-                    ConsoleRoutes.answers(console.url(), node, ReleasedNames.CONSOLE.read()));
+                    ConsoleRoutes.answers(
+                            console.url(), node, Release.latest(), ReleasedNames.CONSOLE.read()));
         }
     }
 

@@ -2,8 +2,10 @@
 package io.taffrail.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
@@ -15,12 +17,14 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** A group of Kafka's clients, from a released node behind a gateway to kafka.listen. */
 @Tag("upgrade")
+@Tag("also-soak")
 @Timeout(1800) // the first run compiles the released build
 class GatewayUpgradeIT {
     private static final String TOPIC = "orders";
@@ -42,11 +46,14 @@ class GatewayUpgradeIT {
         }
     }
 
-    @Test
-    void theGroupContinuesAfterEachStep(@TempDir Path folder) throws Exception {
+    @ParameterizedTest
+    @MethodSource("io.taffrail.node.Release#toRun")
+    void theGroupContinuesAfterEachStep(Release release, @TempDir Path folder) throws Exception {
+        assumeTrue(release.featureLevel() >= FeatureLevel.GROUP_LEASES);
         HostPort address = FreePorts.next();
+        KafkaClients direct = new KafkaClients(Map.of("bootstrap.servers", address.toString()));
         try (NodeProcess node = NodeProcess.prepare(folder, "disk.reserve.bytes=0")) {
-            node.use(ReleasedBuild.of(Release.THIRD).java());
+            node.use(ReleasedBuild.of(release).java());
             node.start();
             try (GatewayProcess gateway = GatewayProcess.start(new Taffrail(folder, node.api()))) {
                 gateway.clients()
@@ -64,9 +71,15 @@ class GatewayUpgradeIT {
 
             node.use(NodeProcess.presentProgram());
             node.set("kafka.listen=" + address);
-            node.launch();
-            assertThat(node.awaitEnd()).isNotZero();
-            assertThat(node.log()).contains("kafka.listen needs feature level 4");
+            if (release.featureLevel() >= FeatureLevel.KAFKA_ENDPOINTS) {
+                node.start();
+                assertThatTheGroupReadsOnly("not finalized", direct);
+                assertThat(node.terminate()).isZero();
+            } else {
+                node.launch();
+                assertThat(node.awaitEnd()).isNotZero();
+                assertThat(node.log()).contains("kafka.listen needs feature level 4");
+            }
 
             node.set("kafka.listen=");
             node.start();
@@ -79,8 +92,7 @@ class GatewayUpgradeIT {
 
             node.set("kafka.listen=" + address);
             node.start();
-            assertThatTheGroupReadsOnly(
-                    "finalized", new KafkaClients(Map.of("bootstrap.servers", address.toString())));
+            assertThatTheGroupReadsOnly("finalized", direct);
         }
     }
 }

@@ -9,7 +9,8 @@ import java.util.List;
 public enum Release {
     FIRST("df2bdd5b4ccbadfd6064055b8df735fa9c74d6fe", 1),
     SECOND("d6adb3ff05554ed580a4d2851f8ac2d29421fa03", 2),
-    THIRD("66d19261dc19916678dc93cc6e2251a5af66c088", 3);
+    THIRD("66d19261dc19916678dc93cc6e2251a5af66c088", 3),
+    FOURTH("ff35d8ad49e9eb48bdde5bbf56dcffa4c48803fc", 4);
 
     private final String commit;
     private final int featureLevel;
@@ -44,6 +45,11 @@ public enum Release {
     /** Returns whether the build has transactions, the journal and the Kafka gateway. */
     public boolean hasTransactions() {
         return featureLevel >= FeatureLevel.TRANSACTIONS;
+    }
+
+    /** Returns whether the build has work queues, tiered topics and aborted ranges on disk. */
+    public boolean hasQueuesAndTiers() {
+        return featureLevel >= FeatureLevel.QUEUES;
     }
 
     /** Returns the path of a file that was recorded from this build. */
