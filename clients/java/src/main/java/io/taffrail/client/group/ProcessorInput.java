@@ -117,8 +117,7 @@ public final class ProcessorInput {
             return;
         }
         for (ConsumerRecord last : lastRecords) {
-            consumer.membership()
-                    .processed(last.grant().orElseThrow().at(StreamingGroupConsumer.after(last)));
+            consumer.membership().processed(last.grant().orElseThrow().at(Assignments.after(last)));
             finished.remove(last.partitionRef(), last);
         }
     }

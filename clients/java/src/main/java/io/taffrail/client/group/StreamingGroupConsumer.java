@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
+import static io.taffrail.client.group.Assignments.after;
+import static io.taffrail.client.group.Assignments.isSame;
+import static io.taffrail.client.group.Assignments.ref;
+
 import io.taffrail.client.Admin;
 import io.taffrail.client.AssignmentListener;
 import io.taffrail.client.Consumer;
@@ -13,18 +17,15 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.ClusterMetadata;
 import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,9 +35,6 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.LongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,13 +45,10 @@ import org.slf4j.LoggerFactory;
  * than the one under which they were read. Each carries its grant, so a late commit cannot undo a
  * reset (G1).
  *
- * <p>The monitor guards the maps of partitions. It is not held while the listener runs.
+ * <p>The monitor guards the {@link Assignments}. It is not held while the listener runs.
  */
 public final class StreamingGroupConsumer implements GroupConsumer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamingGroupConsumer.class);
-
-    /** Maximum time for each of the two steps of closing: leaving, and committing without it. */
-    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
 
     /** Times that a seek waits for the end of the log. It must also work without a broker. */
     private static final Duration SEEK_PATIENCE = Duration.ofSeconds(10);
@@ -74,26 +69,11 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final StreamingConsumer reader;
     private final GroupMembership membership;
     private final GroupCommits commits;
-    private final PartitionEnds ends;
+    private final MemberStatistics statistics;
+    private final LastCommits lastCommits;
     private final ReturnedRecords returned;
+    private final Assignments assignments = new Assignments();
     private final Object polling = new Object();
-
-    /** Partitions of which the application was informed, with their grants. */
-    private final Map<PartitionRef, GrantedPosition> assigned = new LinkedHashMap<>();
-
-    /** Partitions that are revoked. Their returned records can still be committed. */
-    private final Map<PartitionRef, GrantedPosition> revoked = new LinkedHashMap<>();
-
-    /** Partitions that the reader fetches, with the grants for which it does. */
-    private final Map<PartitionRef, GrantedPosition> read = new LinkedHashMap<>();
-
-    private final Set<PartitionRef> paused = new HashSet<>();
-
-    /** Reasons why assigned partitions could not be read at the last attempt. */
-    private final Map<PartitionRef, TaffrailException> unknown = new LinkedHashMap<>();
-
-    /** Assigned partitions for which the listener has not returned yet. Guarded by polling. */
-    private final Set<PartitionRef> unannounced = new LinkedHashSet<>();
 
     private final PollPace pace; // guarded by polling
     private boolean finishing; // guarded by polling
@@ -135,7 +115,13 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                         settings.listener() != AssignmentListener.NONE,
                         reader::wakeup);
         this.commits = new GroupCommits(connection, groupId, membership);
-        this.ends = new PartitionEnds(connection, admin, this::assignment);
+        this.statistics =
+                new MemberStatistics(
+                        membership,
+                        reader,
+                        assignments,
+                        new PartitionEnds(connection, admin, this::assignment));
+        this.lastCommits = new LastCommits(connection, groupId, membership, commits);
     }
 
     @Override
@@ -267,7 +253,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      */
     private synchronized boolean passGaps() {
         boolean moved = false;
-        for (var each : read.entrySet()) {
+        for (var each : assignments.read().entrySet()) {
             Consumer.Position at = reader.position(each.getKey());
             if (at.offset().isPresent()) {
                 LogPosition to = new LogPosition(at.offset().getAsLong(), at.leaderEpoch());
@@ -309,14 +295,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      * abort the records of the others each time.
      */
     private synchronized boolean repeatsAbortedInput() {
-        for (GrantedPosition aborted :
-                transactions.map(TransactionInput::aborted).orElse(List.of())) {
-            GrantedPosition start = read.get(ref(aborted));
-            if (start != null && start.position().offset() <= aborted.position().offset()) {
-                return true;
-            }
-        }
-        return false;
+        return assignments.readsAgain(
+                transactions.map(TransactionInput::aborted).orElse(List.of()));
     }
 
     /**
@@ -328,7 +308,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 .forEach(
                         (partition, why) -> {
                             if (why.is(LogError.UNKNOWN_TOPIC) && !dropUnknownEpoch(partition)) {
-                                unknown.put(partition, why);
+                                assignments.markUnknown(partition, why);
                                 stopReading(partition);
                             }
                         });
@@ -363,7 +343,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     private void stopReading(PartitionRef partition) {
-        if (read.remove(partition) != null) {
+        if (assignments.stopReading(partition)) {
             reader.unassign(partition);
         }
     }
@@ -373,18 +353,12 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      * this member may not process.
      */
     private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        List<GrantedPosition> positions = positionsAfter(records);
+        List<GrantedPosition> positions = assignments.positionsAfter(records);
         positions.forEach(each -> returned.add(ref(each), each));
         for (GrantedPosition refused : membership.deliver(positions)) {
             stopReading(ref(refused)); // starts again at the position before these records
         }
-        List<ConsumerRecord> granted = new ArrayList<>(records.size());
-        for (ConsumerRecord record : records) {
-            GrantedPosition grant = read.get(record.partitionRef());
-            if (grant != null) {
-                granted.add(record.withGrant(grant));
-            }
-        }
+        List<ConsumerRecord> granted = assignments.withGrants(records);
         transactions.ifPresent(input -> note(granted, input));
         return granted;
     }
@@ -395,9 +369,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             PartitionRef partition = records.get(n).partitionRef();
             if (n + 1 == records.size() || !records.get(n + 1).partitionRef().equals(partition)) {
                 input.polled(
-                        assigned.get(partition),
+                        assignments.assigned().get(partition),
                         records.get(first).offset(),
-                        read.get(partition).at(after(records.get(n))));
+                        assignments.read().get(partition).at(after(records.get(n))));
                 first = n + 1;
             }
         }
@@ -440,102 +414,25 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
-    /** Returns the position after the last record of each partition, under the reader's grants. */
-    private List<GrantedPosition> positionsAfter(List<ConsumerRecord> records) {
-        Map<PartitionRef, GrantedPosition> positions = new LinkedHashMap<>();
-        for (int n = 0; n < records.size(); n++) {
-            ConsumerRecord record = records.get(n);
-            boolean isLastOfRun =
-                    n + 1 == records.size()
-                            || !records.get(n + 1).partitionRef().equals(record.partitionRef());
-            GrantedPosition grant = isLastOfRun ? read.get(record.partitionRef()) : null;
-            if (grant != null) {
-                positions.put(record.partitionRef(), grant.at(after(record)));
-            }
-        }
-        return List.copyOf(positions.values());
-    }
-
-    static LogPosition after(ConsumerRecord record) {
-        return new LogPosition(record.offset() + 1, OptionalInt.of(record.leaderEpoch()));
-    }
-
-    private static PartitionRef ref(GrantedPosition position) {
-        TopicPartition partition = position.partition();
-        return PartitionRef.of(partition.topic(), partition.partition());
-    }
-
     /** Reads what is assigned now, and informs the application. */
     private void follow(GroupMembership.Assignment now) {
-        Set<PartitionRef> lost = new LinkedHashSet<>();
-        Set<PartitionRef> newlyRevoked = new LinkedHashSet<>();
-        Set<PartitionRef> newlyAssigned = new LinkedHashSet<>();
+        Assignments.Change change;
         synchronized (this) {
-            for (GrantedPosition each : now.lost()) {
-                PartitionRef partition = ref(each);
-                if (isSame(assigned.get(partition), each)) {
-                    assigned.remove(partition);
-                    lost.add(partition);
-                } else if (isSame(revoked.get(partition), each)) {
-                    revoked.remove(partition);
-                    lost.add(partition);
-                }
-            }
-            Map<PartitionRef, GrantedPosition> owned = new LinkedHashMap<>();
-            now.owned().forEach(each -> owned.put(ref(each), each));
-            for (GrantedPosition each : List.copyOf(assigned.values())) {
-                PartitionRef partition = ref(each);
-                if (!isSame(owned.get(partition), each)) {
-                    assigned.remove(partition);
-                    revoked.put(partition, each);
-                    newlyRevoked.add(partition);
-                }
-            }
-            owned.forEach(
-                    (partition, position) -> {
-                        if (!assigned.containsKey(partition)) {
-                            assigned.put(partition, position);
-                            newlyAssigned.add(partition);
-                        }
-                    });
-            paused.retainAll(assigned.keySet());
-            paused.removeAll(newlyAssigned);
-            unannounced.retainAll(assigned.keySet());
-            unannounced.addAll(newlyAssigned);
-            unknown.keySet().retainAll(assigned.keySet());
-            readOnly(now.mayProcess() ? owned : Map.of());
+            change = assignments.follow(now);
+            change.stopped().forEach(reader::unassign);
+            Map<PartitionRef, StartFrom> added = new LinkedHashMap<>();
+            change.started()
+                    .forEach((partition, position) -> added.put(partition, start(position)));
+            reader.assign(added);
+            reader.pause(added.keySet().stream().filter(assignments.paused()::contains).toList());
         }
         try {
-            inform(lost, newlyRevoked, now.revoked());
+            inform(change.lost(), change.revoked(), now.revoked());
         } finally {
-            if (!unannounced.isEmpty()) {
+            if (!assignments.unannounced().isEmpty()) {
                 membership.lookAgain(); // so that no record comes before the listener's seek
             }
         }
-    }
-
-    private static boolean isSame(GrantedPosition one, GrantedPosition other) {
-        return one != null
-                && one.grant() == other.grant()
-                && one.partition().equals(other.partition());
-    }
-
-    /** Lets the reader fetch these partitions and no others. */
-    private void readOnly(Map<PartitionRef, GrantedPosition> wanted) {
-        for (GrantedPosition each : List.copyOf(read.values())) {
-            if (!isSame(wanted.get(ref(each)), each)) {
-                stopReading(ref(each));
-            }
-        }
-        Map<PartitionRef, StartFrom> added = new LinkedHashMap<>();
-        wanted.forEach(
-                (partition, position) -> {
-                    if (read.putIfAbsent(partition, position) == null) {
-                        added.put(partition, start(position));
-                    }
-                });
-        reader.assign(added);
-        reader.pause(added.keySet().stream().filter(paused::contains).toList());
     }
 
     private static StartFrom start(GrantedPosition position) {
@@ -560,16 +457,16 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         } finally {
             membership.announced(toRelease);
         }
-        if (!unannounced.isEmpty() && !left) {
-            listener.onAssigned(new LinkedHashSet<>(unannounced));
-            unannounced.clear();
+        if (!assignments.unannounced().isEmpty() && !left) {
+            listener.onAssigned(new LinkedHashSet<>(assignments.unannounced()));
+            assignments.announced();
         }
     }
 
     @Override
     public synchronized Set<PartitionRef> assignment() {
         // Also after a session timeout. Else resume(assignment()) would leave them paused for ever.
-        return Set.copyOf(assigned.keySet());
+        return Set.copyOf(assignments.assigned().keySet());
     }
 
     @Override
@@ -586,40 +483,11 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     public CompletableFuture<Void> commitAsync() {
         requireOwnCommits();
         if (Thread.holdsLock(polling) && finishing) {
-            processedAtClose();
+            lastCommits.processedAtClose(lastPoll);
         } else {
             membership.processedAll();
         }
         return commits.commit();
-    }
-
-    /** Leaves out a poll whose work may have failed, because close also runs after an exception. */
-    private void processedAtClose() {
-        Map<PartitionRef, Long> unfinished = lastPoll.unfinished();
-        List<GroupMembership.Progress> open =
-                membership.progress().stream()
-                        .filter(each -> each.processed().position().offset() < each.nextOffset())
-                        .toList();
-        if (unfinished.isEmpty()) {
-            if (!open.isEmpty() && !lastPoll.isEmpty()) {
-                HealthLog.LOG.warn(
-                        "group {}: commit() during close includes the last poll, also after an exception;"
-                                + " call commit(record) in onRevoked",
-                        groupId);
-            }
-            membership.processedAll();
-            return;
-        }
-        for (GroupMembership.Progress each : open) {
-            long end =
-                    Math.min(
-                            each.nextOffset(),
-                            unfinished.getOrDefault(ref(each.processed()), Long.MAX_VALUE));
-            if (end > each.processed().position().offset()) {
-                membership.processed(
-                        each.processed().at(new LogPosition(end, OptionalInt.empty())));
-            }
-        }
     }
 
     @Override
@@ -634,9 +502,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return commits.commit();
     }
 
-    /** Returns the newest grant under which the application received records of a partition. */
     private synchronized Optional<GrantedPosition> grant(PartitionRef partition) {
-        return Optional.ofNullable(assigned.getOrDefault(partition, revoked.get(partition)));
+        return assignments.newestGrant(partition);
     }
 
     @Override
@@ -676,42 +543,36 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
         GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
         membership.seek(to);
-        if (read.containsKey(partition)) {
+        if (assignments.isRead(partition)) {
             reader.seek(partition, start(to));
         }
     }
 
     synchronized GrantedPosition requireAssigned(PartitionRef partition) {
-        GrantedPosition grant = assigned.get(partition);
-        if (grant == null) {
-            throw new IllegalStateException(partition + " is not assigned to this consumer");
-        }
-        return grant;
+        return assignments.requireAssigned(partition);
     }
 
     @Override
     public synchronized void pause(Collection<PartitionRef> partitions) {
-        partitions.forEach(this::requireAssigned);
-        paused.addAll(partitions);
-        reader.pause(partitions.stream().filter(read::containsKey).toList());
+        assignments.pause(partitions);
+        reader.pause(partitions.stream().filter(assignments::isRead).toList());
     }
 
     @Override
     public synchronized void resume(Collection<PartitionRef> partitions) {
-        partitions.forEach(this::requireAssigned);
-        paused.removeAll(partitions);
-        reader.resume(partitions.stream().filter(read::containsKey).toList());
+        assignments.resume(partitions);
+        reader.resume(partitions.stream().filter(assignments::isRead).toList());
     }
 
     @Override
     public synchronized Set<PartitionRef> paused() {
-        return Set.copyOf(paused);
+        return Set.copyOf(assignments.paused());
     }
 
     @Override
     public synchronized Consumer.Position position(PartitionRef partition) {
         GrantedPosition grant = requireAssigned(partition);
-        if (read.containsKey(partition)) {
+        if (assignments.isRead(partition)) {
             return reader.position(partition);
         }
         return new Consumer.Position(
@@ -723,7 +584,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     @Override
     public synchronized OptionalLong highWatermark(PartitionRef partition) {
         requireAssigned(partition);
-        return read.containsKey(partition) ? reader.highWatermark(partition) : OptionalLong.empty();
+        return assignments.isRead(partition)
+                ? reader.highWatermark(partition)
+                : OptionalLong.empty();
     }
 
     @Override
@@ -742,39 +605,12 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     private synchronized Optional<TaffrailException> unknownPartition() {
-        unknown.keySet().removeIf(partition -> highWatermark(partition).isPresent());
-        return unknown.values().stream().findFirst();
+        return assignments.firstUnknown(partition -> highWatermark(partition).isPresent());
     }
 
     @Override
     public synchronized ConsumerStats stats() {
-        boolean isMember = !closed && membership.mayProcess();
-        List<ConsumerStats.Partition> partitions =
-                isMember ? membership.progress().stream().map(this::statsOf).toList() : List.of();
-        boolean lacksTopic = partitions.isEmpty() && membership.missingTopic().isPresent();
-        boolean knowsLag =
-                isMember && !lacksTopic && partitions.stream().allMatch(each -> each.lag() != null);
-        return new ConsumerStats(
-                isMember && membership.lastFailure().or(reader::lastFailure).isEmpty(),
-                lastFailure().map(Throwable::getMessage).orElse(null),
-                processedCount,
-                0,
-                0,
-                0,
-                0,
-                membership.lostCount(),
-                knowsLag ? partitions.stream().mapToLong(ConsumerStats.Partition::lag).sum() : null,
-                partitions);
-    }
-
-    private ConsumerStats.Partition statsOf(GroupMembership.Progress progress) {
-        PartitionRef partition = ref(progress.processed());
-        return ends.stats(
-                partition,
-                progress,
-                read.containsKey(partition)
-                        ? reader.highWatermark(partition)
-                        : OptionalLong.empty());
+        return statistics.of(!closed && membership.mayProcess(), lastFailure(), processedCount);
     }
 
     @Override
@@ -796,9 +632,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             try {
                 finish();
             } finally {
-                leave();
+                left = true;
+                lastCommits.leave();
                 membership.close();
-                ends.close();
+                statistics.close();
                 reader.close();
                 onClose.run();
                 if (interrupted) {
@@ -812,36 +649,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private void finish() {
         Set<PartitionRef> partitions;
         synchronized (this) {
-            partitions = new LinkedHashSet<>(assigned.keySet());
+            partitions = new LinkedHashSet<>(assignments.assigned().keySet());
         }
         if (!partitions.isEmpty()) {
             settings.listener().onRevoked(partitions);
         }
-    }
-
-    private void leave() {
-        left = true;
-        List<GrantedPosition> uncommitted = membership.uncommitted();
-        if (!await(connection.track(membership.leave())).orElse(false) && !uncommitted.isEmpty()) {
-            // The stream was broken. The grants are valid until other members get the partitions.
-            if (await(commits.commit(uncommitted).thenApply(unused -> true)).isEmpty()) {
-                LOG.warn(
-                        "the last positions of a group consumer could not be committed, so other"
-                                + " members will process up to {} partitions again from earlier"
-                                + " positions",
-                        uncommitted.size());
-            }
-        }
-    }
-
-    private static <T> Optional<T> await(CompletableFuture<T> future) {
-        try {
-            return Optional.of(future.get(CLOSE_PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.debug("closing a group consumer", e);
-        }
-        return Optional.empty();
     }
 }

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.group.GrantedPosition;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Commits of a group consumer that is being closed. For the thread that closes it. */
+final class LastCommits {
+    private static final Logger LOG = LoggerFactory.getLogger(LastCommits.class);
+
+    /** Maximum time for each of the two steps of closing: leaving, and committing without it. */
+    private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
+
+    private final Connection connection;
+    private final String groupId;
+    private final GroupMembership membership;
+    private final GroupCommits commits;
+
+    LastCommits(
+            Connection connection,
+            String groupId,
+            GroupMembership membership,
+            GroupCommits commits) {
+        this.connection = connection;
+        this.groupId = groupId;
+        this.membership = membership;
+        this.commits = commits;
+    }
+
+    /** Leaves out a poll whose work may have failed, because close also runs after an exception. */
+    void processedAtClose(PolledRecords lastPoll) {
+        Map<PartitionRef, Long> unfinished = lastPoll.unfinished();
+        List<GroupMembership.Progress> open =
+                membership.progress().stream()
+                        .filter(each -> each.processed().position().offset() < each.nextOffset())
+                        .toList();
+        if (unfinished.isEmpty()) {
+            if (!open.isEmpty() && !lastPoll.isEmpty()) {
+                HealthLog.LOG.warn(
+                        "group {}: commit() during close includes the last poll, also after an exception;"
+                                + " call commit(record) in onRevoked",
+                        groupId);
+            }
+            membership.processedAll();
+            return;
+        }
+        for (GroupMembership.Progress each : open) {
+            long end =
+                    Math.min(
+                            each.nextOffset(),
+                            unfinished.getOrDefault(
+                                    Assignments.ref(each.processed()), Long.MAX_VALUE));
+            if (end > each.processed().position().offset()) {
+                membership.processed(
+                        each.processed().at(new LogPosition(end, OptionalInt.empty())));
+            }
+        }
+    }
+
+    /** Leaves the group with the processed positions. Only logs a failure to store them. */
+    void leave() {
+        List<GrantedPosition> uncommitted = membership.uncommitted();
+        if (!await(connection.track(membership.leave())).orElse(false) && !uncommitted.isEmpty()) {
+            // The stream was broken. The grants are valid until other members get the partitions.
+            if (await(commits.commit(uncommitted).thenApply(unused -> true)).isEmpty()) {
+                LOG.warn(
+                        "the last positions of a group consumer could not be committed, so other"
+                                + " members will process up to {} partitions again from earlier"
+                                + " positions",
+                        uncommitted.size());
+            }
+        }
+    }
+
+    private static <T> Optional<T> await(CompletableFuture<T> future) {
+        try {
+            return Optional.of(future.get(CLOSE_PATIENCE.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.debug("closing a group consumer", e);
+        }
+        return Optional.empty();
+    }
+}

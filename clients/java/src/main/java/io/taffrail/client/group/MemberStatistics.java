@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.ConsumerStats;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.fetch.StreamingConsumer;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Source of a group consumer's statistics. Called under the consumer's monitor. */
+final class MemberStatistics {
+    private final GroupMembership membership;
+    private final StreamingConsumer reader;
+    private final Assignments assignments;
+    private final PartitionEnds ends;
+
+    MemberStatistics(
+            GroupMembership membership,
+            StreamingConsumer reader,
+            Assignments assignments,
+            PartitionEnds ends) {
+        this.membership = membership;
+        this.reader = reader;
+        this.assignments = assignments;
+        this.ends = ends;
+    }
+
+    /**
+     * Returns the present statistics.
+     *
+     * @param isMember whether the consumer is open and may process its partitions
+     */
+    ConsumerStats of(
+            boolean isMember, Optional<TaffrailException> lastFailure, long processedCount) {
+        List<ConsumerStats.Partition> partitions =
+                isMember ? membership.progress().stream().map(this::statsOf).toList() : List.of();
+        boolean lacksTopic = partitions.isEmpty() && membership.missingTopic().isPresent();
+        boolean knowsLag =
+                isMember && !lacksTopic && partitions.stream().allMatch(each -> each.lag() != null);
+        return new ConsumerStats(
+                isMember && membership.lastFailure().or(reader::lastFailure).isEmpty(),
+                lastFailure.map(Throwable::getMessage).orElse(null),
+                processedCount,
+                0,
+                0,
+                0,
+                0,
+                membership.lostCount(),
+                knowsLag ? partitions.stream().mapToLong(ConsumerStats.Partition::lag).sum() : null,
+                partitions);
+    }
+
+    private ConsumerStats.Partition statsOf(GroupMembership.Progress progress) {
+        PartitionRef partition = Assignments.ref(progress.processed());
+        return ends.stats(
+                partition,
+                progress,
+                assignments.isRead(partition)
+                        ? reader.highWatermark(partition)
+                        : OptionalLong.empty());
+    }
+
+    /** Stops the requests for high watermarks. Any thread may call it. */
+    void close() {
+        ends.close();
+    }
+}
