@@ -6,11 +6,11 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.model.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.LongConsumer;
 
 /** Sender of records that numbers them from 1 and counts the results. Only one thread may send. */
@@ -77,7 +77,7 @@ public final class Answers {
         if (thrown == null) {
             acknowledged++;
         } else {
-            Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+            Throwable cause = Futures.causeOf(thrown);
             failed.add(number);
             Failure failure = new Failure(number, cause);
             keepFirst(failure);

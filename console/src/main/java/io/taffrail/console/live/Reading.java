@@ -3,12 +3,12 @@ package io.taffrail.console.live;
 
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.Clock;
+import io.taffrail.model.Futures;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -101,7 +101,7 @@ public final class Reading<T> {
     }
 
     private static RuntimeException unwrapped(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         return cause instanceof RuntimeException known ? known : new IllegalStateException(cause);
     }
 

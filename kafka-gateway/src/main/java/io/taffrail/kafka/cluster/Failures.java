@@ -5,6 +5,7 @@ import com.google.rpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.protobuf.StatusProto;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -20,7 +21,7 @@ public final class Failures {
      * @throws CompletionException if the cause is a bug of the gateway
      */
     public static LogFailure of(Throwable thrown) {
-        Throwable cause = thrown instanceof CompletionException ? thrown.getCause() : thrown;
+        Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof RefusedException refused) {
             return refused.failure();
         }

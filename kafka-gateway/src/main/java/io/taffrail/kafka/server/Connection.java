@@ -13,6 +13,7 @@ import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.kafka.memory.Memory;
+import io.taffrail.model.Futures;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -21,7 +22,6 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
@@ -275,7 +275,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void answer(Request request, Conversation.Response response, Throwable thrown) {
         if (thrown != null) {
-            fail(thrown instanceof CompletionException ? thrown.getCause() : thrown);
+            fail(Futures.causeOf(thrown));
             return;
         }
         request.response = response;

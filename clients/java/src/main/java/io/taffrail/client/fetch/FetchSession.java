@@ -18,6 +18,7 @@ import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.Route;
 import io.taffrail.client.connection.Traffic;
+import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
@@ -31,7 +32,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
@@ -373,7 +373,7 @@ final class FetchSession implements FetchStream.Listener {
     }
 
     private static TaffrailException unwrap(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.causeOf(failure);
         if (cause instanceof TaffrailException refused) {
             return refused;
         }

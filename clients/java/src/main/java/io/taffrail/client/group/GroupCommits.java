@@ -10,6 +10,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
@@ -17,7 +18,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Commits of a member, one request at a time. Positions that are processed meanwhile wait for the
@@ -109,7 +109,7 @@ final class GroupCommits {
     }
 
     private void note(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.causeOf(failure);
         lastFailure = cause instanceof TaffrailException why ? Optional.of(why) : Optional.empty();
     }
 
@@ -134,8 +134,7 @@ final class GroupCommits {
         if (failure == null) {
             caller.complete(null);
         } else {
-            caller.completeExceptionally(
-                    failure instanceof CompletionException ? failure.getCause() : failure);
+            caller.completeExceptionally(Futures.causeOf(failure));
         }
     }
 

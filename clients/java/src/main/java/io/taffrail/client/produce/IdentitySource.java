@@ -7,9 +7,9 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.model.Futures;
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 
 /**
  * Source of the producer's identity. All partitions share one identity until one of them needs the
@@ -85,7 +85,7 @@ final class IdentitySource {
     }
 
     private static TaffrailException unwrap(Throwable failure) {
-        Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
+        Throwable cause = Futures.causeOf(failure);
         if (cause instanceof TaffrailException refused) {
             return refused;
         }

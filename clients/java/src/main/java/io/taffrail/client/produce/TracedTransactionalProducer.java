@@ -8,11 +8,11 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.connection.Waits;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Transactional producer that records spans as {@link TracedProducer} does. A record's span lasts
@@ -70,13 +70,7 @@ public final class TracedTransactionalProducer implements TransactionalProducer 
     public synchronized CompletableFuture<Void> commitAsync() {
         CompletableFuture<Void> committed = producer.commitAsync();
         List<Span> sent = takeWaiting();
-        return committed.whenComplete(
-                (none, thrown) ->
-                        end(
-                                sent,
-                                thrown instanceof CompletionException
-                                        ? thrown.getCause()
-                                        : thrown));
+        return committed.whenComplete((none, thrown) -> end(sent, Futures.causeOf(thrown)));
     }
 
     @Override

@@ -13,11 +13,11 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.client.connection.Waits;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /** Calls about one open writer. Thread-safe. */
 final class WriterCalls {
@@ -72,7 +72,7 @@ final class WriterCalls {
     }
 
     private CompletableFuture<Void> settle(int number, Throwable thrown) {
-        if (!(unwrap(thrown) instanceof TaffrailException why)) {
+        if (!(Futures.causeOf(thrown) instanceof TaffrailException why)) {
             return CompletableFuture.failedFuture(thrown);
         }
         boolean wasForgottenBefore = why.is(LogError.UNKNOWN_PRODUCER) && !why.maybeStored();
@@ -119,7 +119,7 @@ final class WriterCalls {
      * a new writer would meet too, so that a loop does not repeat the transaction forever.
      */
     static TaffrailException notCommitted(Throwable thrown) {
-        Throwable why = unwrap(thrown);
+        Throwable why = Futures.causeOf(thrown);
         return why instanceof TaffrailException known
                         && (known.is(LogError.TRANSACTION_ABORTED) || isFinal(known))
                 ? notStored(known)
@@ -154,9 +154,5 @@ final class WriterCalls {
                 Map.of("cause", cause),
                 false,
                 why);
-    }
-
-    private static Throwable unwrap(Throwable thrown) {
-        return thrown instanceof CompletionException ? thrown.getCause() : thrown;
     }
 }

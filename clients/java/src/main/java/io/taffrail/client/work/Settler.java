@@ -9,10 +9,10 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.model.Futures;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
@@ -79,10 +79,7 @@ final class Settler {
                                     } else {
                                         onFailed(
                                                 request,
-                                                (TaffrailException)
-                                                        (thrown instanceof CompletionException
-                                                                ? thrown.getCause()
-                                                                : thrown));
+                                                (TaffrailException) Futures.causeOf(thrown));
                                     }
                                 });
     }
