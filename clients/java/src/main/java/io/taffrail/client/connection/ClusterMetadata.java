@@ -64,7 +64,7 @@ public final class ClusterMetadata {
     private final Set<String> watched = new TreeSet<>();
     private final Map<String, CompletableFuture<TopicInfo>> awaited = new HashMap<>();
     private final Set<String> denied = new HashSet<>();
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private Watch watch;
     private boolean inTouch;
 

@@ -4,6 +4,7 @@ package io.taffrail.client.connection;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.Reconnection;
+import io.taffrail.model.Backoff;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
@@ -15,10 +16,10 @@ import java.util.Map;
  * so that no record waits for an old address or a slow resolver. Thread-safe.
  */
 final class LateConnections {
-    private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(30);
+    private static final Backoff PAUSES =
+            new Backoff(Duration.ofSeconds(1), Duration.ofSeconds(30));
 
-    private record Attempt(ManagedChannel channel, long nextNanos, Duration pause) {}
+    private record Attempt(ManagedChannel channel, long nextNanos, int count) {}
 
     private final Clock clock;
     private final Map<HostPort, Attempt> attempts = new HashMap<>();
@@ -29,7 +30,7 @@ final class LateConnections {
 
     /** Counts an address as late until this channel to it is connected. */
     synchronized void add(HostPort address, ManagedChannel channel) {
-        attempts.put(address, new Attempt(channel, clock.nanoTime(), FIRST_PAUSE));
+        attempts.put(address, new Attempt(channel, clock.nanoTime(), 0));
     }
 
     /** Returns whether an address is still late. Connects again if an attempt is due. */
@@ -45,10 +46,9 @@ final class LateConnections {
             if (now - last.nextNanos() < 0) {
                 return true;
             }
-            Duration doubled = last.pause().multipliedBy(2);
-            Duration pause = doubled.compareTo(LONGEST_PAUSE) < 0 ? doubled : LONGEST_PAUSE;
+            int count = last.count() + 1;
             due = last.channel();
-            attempts.put(address, new Attempt(due, now + last.pause().toNanos(), pause));
+            attempts.put(address, new Attempt(due, now + PAUSES.after(count).toNanos(), count));
         }
         Reconnection.prepare(due).getState(true); // without the lock, because it may run callbacks
         return true;

@@ -29,7 +29,7 @@ public final class UnaryCall<Q, A> {
     private final Q question;
     private final boolean repeatable;
     private final String what;
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private final long deadlineNanos;
     private final CompletableFuture<A> answer = new CompletableFuture<>();
     // Used by one attempt at a time:

@@ -13,9 +13,9 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
-import io.taffrail.client.connection.Backoff;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.UnaryCall;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 final class OffsetListing {
     private final Connection connection;
     private final long deadlineNanos;
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private final Map<PartitionRef, ListedOffset> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionRef, ListedOffset>> answer =
             new CompletableFuture<>();

@@ -11,9 +11,9 @@ import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
-import io.taffrail.client.connection.Backoff;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
@@ -35,7 +35,7 @@ final class WatchedCluster implements ClusterWatch {
     private final Executor application;
 
     // The fields below are used only on the client's timer thread.
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private Stream stream;
     private boolean begunBefore;
 

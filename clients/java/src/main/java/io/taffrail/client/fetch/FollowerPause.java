@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.fetch;
 
+import io.taffrail.model.Backoff;
 import java.time.Duration;
 
 /**
@@ -8,19 +9,19 @@ import java.time.Duration;
  * happens often, because each move discards fetched records. Used under the consumer's lock.
  */
 final class FollowerPause {
-    private static final long FIRST_NANOS = Duration.ofMillis(500).toNanos();
-    private static final long LONGEST_NANOS = Duration.ofSeconds(30).toNanos();
+    private static final Backoff PAUSES =
+            new Backoff(Duration.ofMillis(500), Duration.ofSeconds(30));
 
-    private long lengthNanos;
+    private int failures;
     private long beganNanos;
 
     void begin(long nowNanos) {
-        boolean again = lengthNanos > 0 && nowNanos - beganNanos < 2 * LONGEST_NANOS;
-        lengthNanos = again ? Math.min(2 * lengthNanos, LONGEST_NANOS) : FIRST_NANOS;
+        boolean again = nowNanos - beganNanos < 2 * PAUSES.longest().toNanos();
+        failures = again ? failures + 1 : 1;
         beganNanos = nowNanos;
     }
 
     boolean lasts(long nowNanos) {
-        return lengthNanos > 0 && nowNanos - beganNanos < lengthNanos;
+        return failures > 0 && nowNanos - beganNanos < PAUSES.after(failures).toNanos();
     }
 }

@@ -10,7 +10,7 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Backoff;
+import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.Route;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
@@ -42,7 +42,7 @@ final class PartitionReader {
 
     private final PartitionRef partition;
     private final long endOffset;
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private final FollowerPause followerPause = new FollowerPause();
     private final Deque<FetchedChunk> chunks = new ArrayDeque<>();
 
@@ -88,7 +88,7 @@ final class PartitionReader {
         return partition;
     }
 
-    Backoff backoff() {
+    RetryDelays backoff() {
         return backoff;
     }
 

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.process;
 
+import com.google.common.primitives.Ints;
 import io.taffrail.client.OnFailure;
 import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.RetrySettings;
+import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -52,11 +54,10 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outli
 
     /** Returns the time to wait after so many failed attempts. */
     Duration backoffAfter(long failures) {
-        if (retry.backoff().compareTo(LONGEST_DOUBLED) >= 0) {
+        if (retry.backoff().isZero() || retry.backoff().compareTo(LONGEST_DOUBLED) >= 0) {
             return retry.backoff();
         }
-        Duration doubled = retry.backoff().multipliedBy(1L << Math.min(failures - 1, 30));
-        return doubled.compareTo(LONGEST_DOUBLED) < 0 ? doubled : LONGEST_DOUBLED;
+        return new Backoff(retry.backoff(), LONGEST_DOUBLED).after(Ints.saturatedCast(failures));
     }
 
     /** Returns an exception and its causes. */

@@ -6,8 +6,8 @@ import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Backoff;
 import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.Route;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
@@ -50,7 +50,7 @@ final class PartitionWriter implements Departures.Partition {
     private final BatchQueue queue;
     private final WriterContext context;
     private final BatchPipeline pipeline;
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private final long requestPatienceNanos;
 
     private ProduceStream.Slot slot; // null if there is none

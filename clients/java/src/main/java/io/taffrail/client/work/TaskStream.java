@@ -6,10 +6,10 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Backoff;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.OutageLog;
+import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
@@ -46,7 +46,7 @@ final class TaskStream {
     private final Connection connection;
     private final WorkRequest.Builder request;
     private final Listener listener;
-    private final Backoff backoff = new Backoff();
+    private final RetryDelays backoff = new RetryDelays();
     private final OutageLog outage;
     private StreamCall<WorkRequest, WorkResponse> call; // null if there is none
     private HostPort address; // of the newest stream

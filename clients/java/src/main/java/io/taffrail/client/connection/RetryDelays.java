@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.connection;
 
+import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
 
@@ -8,9 +9,9 @@ import java.util.concurrent.ThreadLocalRandom;
  * Delays between attempts. They grow with each failure, and are random so that clients do not retry
  * at the same time. Not thread-safe.
  */
-public final class Backoff {
-    private static final Duration FIRST = Duration.ofMillis(20);
-    private static final int MOST_DOUBLINGS = 4; // 320 ms
+public final class RetryDelays {
+    private static final Backoff PAUSES =
+            new Backoff(Duration.ofMillis(20), Duration.ofMillis(320));
 
     private int failures;
 
@@ -25,14 +26,10 @@ public final class Backoff {
      */
     public Duration after(Failure failure) {
         boolean atOnce = failures == 0 && failure.isMove();
-        Duration delay = atOnce ? Duration.ZERO : grown();
         failures++;
+        double random = ThreadLocalRandom.current().nextDouble();
+        Duration delay = atOnce ? Duration.ZERO : PAUSES.withJitterAfter(failures, random);
         Duration wished = failure.wishedDelay();
         return delay.compareTo(wished) < 0 ? wished : delay;
-    }
-
-    private Duration grown() {
-        long nanos = FIRST.toNanos() << Math.min(failures, MOST_DOUBLINGS);
-        return Duration.ofNanos(nanos / 2 + ThreadLocalRandom.current().nextLong(nanos));
     }
 }
