@@ -6,11 +6,13 @@ import io.taffrail.api.v1.Acks;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceRequest;
+import io.taffrail.model.Backoff;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -23,8 +25,8 @@ import java.util.concurrent.TimeUnit;
  * which lets the leader recognise a second attempt. For the connection's thread.
  */
 final class AppendLane {
-    private static final int FIRST_PAUSE_MS = 10;
-    private static final int LONGEST_PAUSE_MS = 250;
+    private static final Backoff PAUSES =
+            new Backoff(Duration.ofMillis(10), Duration.ofMillis(250));
 
     private static final class Pending {
         final Appends.Options options;
@@ -74,7 +76,7 @@ final class AppendLane {
     private Sequence failed; // that the client will send again; null if there is none
     private boolean hasRoomForId = true;
     private boolean pausing;
-    private int pauseMs;
+    private int retries; // the first one has no pause
     private long failingSinceNanos;
 
     AppendLane(Partition partition, Appends appends) {
@@ -157,7 +159,7 @@ final class AppendLane {
     }
 
     void onAck(ProduceAck ack) {
-        pauseMs = 0;
+        retries = 0;
         failed = null;
         sent.remove().stored.complete(new Appends.Stored(ack, opened.getUsesAppendTime()));
         advance();
@@ -167,7 +169,7 @@ final class AppendLane {
         while (!sent.isEmpty()) {
             unsent.addFirst(sent.removeLast());
         }
-        if (pauseMs == 0) {
+        if (retries == 0) {
             failingSinceNanos = System.nanoTime();
         }
         if (!unsent.isEmpty()) {
@@ -176,18 +178,18 @@ final class AppendLane {
         slot = 0;
         opened = null;
         if (unsent.isEmpty()) {
-            pauseMs = 0;
+            retries = 0;
             appends.onUnused(this);
             return;
         }
         pausing = true;
-        appends.after(pauseMs)
+        appends.after(PAUSES.after(retries).toMillis())
                 .execute(
                         () -> {
                             pausing = false;
                             advance();
                         });
-        pauseMs = Math.min(LONGEST_PAUSE_MS, 2 * pauseMs + FIRST_PAUSE_MS);
+        retries++;
     }
 
     /** Fails the batches that get no further attempt. */
@@ -203,7 +205,7 @@ final class AppendLane {
             numberAgain();
         } else if (opened != null && isAboutBatch(failure)) {
             unsent.remove().stored.completeExceptionally(new RefusedException(failure));
-            pauseMs = 0;
+            retries = 0;
             numberAgain(); // the later ones are not stored (P23)
         } else if (!(hasTime && mayPass(failure) && unsent.stream().allMatch(Pending::mayBeSent))) {
             failAll(failure, first);
