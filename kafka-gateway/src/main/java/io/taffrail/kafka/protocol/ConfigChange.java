@@ -14,6 +14,7 @@ import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -123,7 +124,8 @@ final class ConfigChange {
                 .exceptionallyCompose(
                         thrown -> {
                             LogFailure failure = Failures.of(thrown);
-                            if (!failure.message().startsWith(MESSAGE_BYTES)
+                            // No other invalid setting has a limit in its metadata.
+                            if (failure.error() != LogError.INVALID_CONFIG
                                     || !failure.metadata().containsKey("limit")) {
                                 return failedFuture(thrown);
                             }

@@ -4,8 +4,12 @@ package io.taffrail.kafka.protocol;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.FeatureLevel;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -56,5 +60,35 @@ class ConfigChangeTest {
                                         "remote.storage.enable",
                                         "true")))
                 .isCompletedExceptionally();
+    }
+
+    /** Returns the values of max.message.bytes that a broker gets if it refuses the first. */
+    private static List<String> attemptsAfter(LogFailure refusal) throws RefusedException {
+        ConfigChange change = new ConfigChange(WatchTopicsResponse.getDefaultInstance());
+        change.set("max.message.bytes", "9000000");
+        List<String> attempts = new ArrayList<>();
+        var unused =
+                change.send(
+                        settings -> {
+                            attempts.add(settings.get("max.message.bytes"));
+                            return CompletableFuture.failedFuture(new RefusedException(refusal));
+                        });
+        return attempts;
+    }
+
+    @Test
+    void lowersMaxMessageBytesToTheBrokersLimitWhateverItsMessageSays() throws RefusedException {
+        LogFailure refusal = LogFailure.of(LogError.INVALID_CONFIG, "too large").inField("configs");
+
+        assertThat(attemptsAfter(refusal.with("limit", 4096))).containsExactly("9000000", "4096");
+        assertThat(attemptsAfter(refusal)).containsExactly("9000000");
+    }
+
+    @Test
+    void takesNoOtherLimitForThatOfMessages() throws RefusedException {
+        LogFailure refusal =
+                LogFailure.of(LogError.TOO_MANY_REPLICAS, "too many").with("limit", 4096);
+
+        assertThat(attemptsAfter(refusal)).containsExactly("9000000");
     }
 }
