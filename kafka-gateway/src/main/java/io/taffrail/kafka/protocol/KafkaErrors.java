@@ -59,7 +59,7 @@ final class KafkaErrors {
     static Errors ofGroup(LogFailure failure) {
         return switch (failure.error()) {
             case ACCESS_DENIED ->
-                    failure.metadata().getOrDefault("permission", "").contains(" topic")
+                    isOnTopic(failure.metadata().getOrDefault("permission", ""))
                             ? Errors.TOPIC_AUTHORIZATION_FAILED
                             : Errors.GROUP_AUTHORIZATION_FAILED;
             case BAD_CREDENTIALS -> Errors.COORDINATOR_NOT_AVAILABLE;
@@ -75,6 +75,11 @@ final class KafkaErrors {
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                             : ofPartition(failure);
         };
+    }
+
+    /** Looks at the kind in a permission such as "read topic:orders". A name may be any text. */
+    private static boolean isOnTopic(String permission) {
+        return permission.startsWith("topic:", permission.indexOf(' ') + 1);
     }
 
     /** Returns the error of a request that describes or changes a topic. */
