@@ -15,7 +15,11 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.BoundField;
 import org.apache.kafka.common.protocol.types.RawTaggedField;
 import org.apache.kafka.common.protocol.types.Schema;
@@ -28,7 +32,7 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 
-/** Random requests and batches, written by Kafka's own library. */
+/** Random requests, responses and batches, written by Kafka's own library. */
 final class KafkaInputs {
     private static final int HEADER_BYTES = DefaultRecordBatch.RECORD_BATCH_OVERHEAD;
     private static final int UNKNOWN_TAG = 99;
@@ -48,6 +52,19 @@ final class KafkaInputs {
         header.writeTo(frame);
         body.writeTo(frame);
         return frame.array();
+    }
+
+    /** Returns a valid response. Some of its error codes are set. */
+    static ApiMessage response(ApiKeys key, short version, Random random) {
+        Struct body = struct(key.messageType.responseSchemas()[version], random);
+        ByteBuffer bytes = ByteBuffer.allocate(body.sizeOf());
+        body.writeTo(bytes);
+        ApiMessage response = key.messageType.newResponse();
+        response.read(new ByteBufferAccessor(bytes.flip()), version);
+        if (response instanceof DescribeAclsResponseData acls) {
+            acls.resources().clear(); // Kafka's parser refuses random kinds of resources
+        }
+        return response;
     }
 
     private static Struct struct(Schema schema, Random random) {
