@@ -7,6 +7,7 @@ import io.taffrail.cli.top.Line.Style;
 import io.taffrail.cli.topic.TopicTables;
 import io.taffrail.client.admin.BrokerSummary.State;
 import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.ReplicaDescription;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -98,7 +99,7 @@ final class Screen {
         return new Line(
                 Style.BAD,
                 view.problems().stream()
-                        .map(problem -> problem.split(": ", 2)[0])
+                        .map(HealthProblem::summary)
                         .collect(Collectors.joining("; ", "not healthy: ", "")));
     }
 

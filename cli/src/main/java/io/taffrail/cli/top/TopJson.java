@@ -3,6 +3,7 @@ package io.taffrail.cli.top;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.HealthProblem;
 import java.io.IOException;
 import java.util.List;
 import java.util.OptionalDouble;
@@ -16,8 +17,8 @@ final class TopJson {
             throws IOException {
         json.writeBooleanField("healthy", view.problems().isEmpty());
         json.writeArrayFieldStart("reasons");
-        for (String problem : view.problems()) {
-            json.writeString(problem);
+        for (HealthProblem problem : view.problems()) {
+            json.writeString(problem.toString());
         }
         json.writeEndArray();
         rate(json, view.recordsPerSecond());

@@ -24,7 +24,7 @@ import java.util.OptionalDouble;
  */
 record TopView(
         ClusterDescription cluster,
-        List<String> problems,
+        List<HealthProblem> problems,
         List<Broker> brokers,
         List<Row.Partition> partitions) {
     /**
@@ -62,7 +62,7 @@ record TopView(
         Map<Integer, Load> loads = Load.of(partitions);
         return new TopView(
                 now.cluster(),
-                now.problems().stream().map(HealthProblem::toString).toList(),
+                now.problems(),
                 now.cluster().brokers().stream()
                         .map(b -> loads.getOrDefault(b.brokerId(), new Load()).of(b))
                         .toList(),

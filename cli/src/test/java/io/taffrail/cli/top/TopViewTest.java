@@ -6,6 +6,7 @@ import static io.taffrail.cli.top.Snapshots.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.cli.top.Choice.Sort;
+import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.List;
@@ -104,6 +105,23 @@ class TopViewTest {
                 .containsExactly("orders-0", "orders-1");
         assertThat(names(view, Choice.of(Sort.PROBLEMS, true, "")))
                 .containsExactly("orders", "clicks");
+    }
+
+    @Test
+    void showsTheWholeSummaryOfAProblem() {
+        Snapshot now =
+                new Snapshot(
+                        Snapshots.of().cluster(),
+                        List.of(new HealthProblem("1 queue is held up: mail", "start a worker")),
+                        List.of());
+
+        List<Line> lines =
+                Screen.lines(
+                        TopView.of(Optional.empty(), now),
+                        Choice.of(Sort.NAME, false, ""),
+                        Size.UNLIMITED);
+
+        assertThat(texts(lines)).startsWith("not healthy: 1 queue is held up: mail");
     }
 
     @Test
