@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * {@link FakeCluster} whose brokers also have an AdminService. It starts with one broker. The lock
@@ -25,6 +26,8 @@ public final class FakeAdminCluster implements AutoCloseable {
 
     /** Settings of topics, by topic. */
     final Map<String, Map<String, String>> configs = new TreeMap<>();
+
+    final AtomicInteger describeTopicCalls = new AtomicInteger();
 
     private final FakeCluster logs = new FakeCluster(1, new FakeAdminService(this));
     private int startingController;
@@ -99,6 +102,10 @@ public final class FakeAdminCluster implements AutoCloseable {
     /** Returns the requests for reassignments, elections, brokers and controllers, in order. */
     public synchronized List<Message> changes() {
         return List.copyOf(changes);
+    }
+
+    public int describeTopicCalls() {
+        return describeTopicCalls.get();
     }
 
     /** Sets the health that the cluster reports from now on. */

@@ -75,6 +75,7 @@ final class FakeAdminService extends FakeReassignments {
     @Override
     public void describeTopic(
             DescribeTopicRequest request, StreamObserver<DescribeTopicResponse> out) {
+        cluster.describeTopicCalls.incrementAndGet();
         answer(
                 out,
                 () ->

@@ -109,6 +109,25 @@ class TopicCommandsTest {
     }
 
     @Test
+    void theForecastOfAChangeDescribesTheTopicOnce() {
+        cluster.createTopic("orders", 1);
+        produce("orders", "a\nb\nc\n");
+        int before = cluster.describeTopicCalls();
+
+        Cli.Result altered =
+                topic(
+                        "alter",
+                        "orders",
+                        "--config",
+                        "cleanup.policy=compact",
+                        "--unset",
+                        "remote.storage.enable");
+
+        assertThat(altered.err()).contains("That deletes up to 3 of its 3 records");
+        assertThat(cluster.describeTopicCalls() - before).isEqualTo(1);
+    }
+
+    @Test
     void partitionsAreAddedAndNeverTakenAway() throws IOException {
         cluster.createTopic("orders", 1);
 

@@ -5,9 +5,9 @@ import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
+import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.console.web.Refusal;
 import io.taffrail.model.config.Quantity;
 import io.taffrail.model.config.TopicSetting;
@@ -37,13 +37,16 @@ public record Forecast(OptionalLong records, String sentence) {
      */
     public static Optional<Forecast> of(
             TaffrailClient client, String name, Map<String, String> set, Set<String> unset) {
-        Optional<Forecast> ofRecords = ofRecords(client, name, set, unset);
-        boolean endsTiering =
-                (unset.contains(TIERED) || "false".equals(set.get(TIERED)))
-                        && TaffrailClient.await(client.admin().describeTopic(name))
-                                .tierId()
-                                .isPresent();
-        if (!endsTiering) {
+        boolean affectsRecords = Keeping.dependsOn(set.keySet()) || Keeping.dependsOn(unset);
+        boolean turnsTieringOff = unset.contains(TIERED) || "false".equals(set.get(TIERED));
+        if (!affectsRecords && !turnsTieringOff) {
+            return Optional.empty();
+        }
+        TopicDescription topic =
+                TaffrailClient.await(client.admin().describeTopic(name, affectsRecords));
+        Optional<Forecast> ofRecords =
+                affectsRecords ? ofRecords(client, topic, set, unset) : Optional.empty();
+        if (!turnsTieringOff || topic.tierId().isEmpty()) {
             return ofRecords;
         }
         // This alone deletes no record: the cluster refuses it while one is only in the store.
@@ -56,22 +59,20 @@ public record Forecast(OptionalLong records, String sentence) {
     }
 
     private static Optional<Forecast> ofRecords(
-            TaffrailClient client, String name, Map<String, String> set, Set<String> unset) {
-        if (!Keeping.dependsOn(set.keySet()) && !Keeping.dependsOn(unset)) {
-            return Optional.empty();
-        }
-        List<ConfigEntry> present =
-                TaffrailClient.await(client.admin().describeTopic(name)).configs();
-        Keeping before = Keeping.of(present, Map.of(), Set.of());
-        Keeping after = Keeping.of(present, set, unset);
+            TaffrailClient client,
+            TopicDescription topic,
+            Map<String, String> set,
+            Set<String> unset) {
+        String name = topic.topic();
+        Keeping before = Keeping.of(topic.configs(), Map.of(), Set.of());
+        Keeping after = Keeping.of(topic.configs(), set, unset);
         if (!after.keepsLessThan(before)) {
             return Optional.empty();
         }
         String rule =
                 "topic '%s' would keep only %s. That deletes ".formatted(name, rule(before, after));
         Map<Range, OptionalLong> sizes = new HashMap<>();
-        for (PartitionDescription partition :
-                TaffrailClient.await(client.admin().describeTopic(name, true)).partitions()) {
+        for (PartitionDescription partition : topic.partitions()) {
             if (partition.offsets().isEmpty()) {
                 return Optional.of(
                         new Forecast(
