@@ -48,7 +48,7 @@ public final class Monitor {
                     .expireAfterAccess(Duration.ofMinutes(2))
                     .build();
 
-    Monitor(Admin admin, Clock clock) {
+    public Monitor(Admin admin, Clock clock) {
         this.admin = admin;
         this.clock = clock;
         this.placement = new Placement(admin);

@@ -100,7 +100,8 @@ final class RecordStreams {
         if (continues && !earlier.text("topicId").equals(topic.topicId().toString())) {
             throw new Refusal(404, "The topic was deleted and created again. Load the page again.");
         }
-        try (RecordTail tail = new RecordTail(visit.session().client(), topic, query)) {
+        try (RecordTail tail =
+                new RecordTail(visit.session().client(), visit.session().monitor(), topic, query)) {
             List<RecordRow> rows = List.of();
             while (true) { // until a write fails, because the tab is closed
                 long matched = tail.matched() + (continues ? earlier.number("matched") : 0);

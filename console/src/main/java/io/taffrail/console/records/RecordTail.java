@@ -11,6 +11,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.console.live.Monitor;
 import io.taffrail.console.web.Refusal;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -44,10 +45,11 @@ public final class RecordTail implements AutoCloseable {
     private long skipped;
 
     /** Starts at the cursor of the query, or else at the end. */
-    public RecordTail(TaffrailClient client, TopicDescription topic, RecordQuery query) {
+    public RecordTail(
+            TaffrailClient client, Monitor monitor, TopicDescription topic, RecordQuery query) {
         this.query = query;
         List<PartitionDescription> partitions = select(topic);
-        watch = new TailWatch(client.admin(), query);
+        watch = new TailWatch(client.admin(), monitor, topic, query);
         consumer = client.newConsumer(RangeReader.SETTINGS);
         for (int i = 0; i < partitions.size(); i++) {
             // At a known offset, so that no record is missed after the page says that it listens.

@@ -7,7 +7,10 @@ import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.console.live.Monitor;
+import io.taffrail.console.live.Reading;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,40 +20,64 @@ import java.util.stream.Collectors;
 
 /**
  * Watch for what a tail would miss in silence: new partitions, and records behind an open
- * transaction. It never blocks. For one thread.
+ * transaction. The tails of a session share the descriptions of their topic. It never blocks. For
+ * one thread.
  */
 final class TailWatch {
-    private static final long INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final Duration INTERVAL = Duration.ofSeconds(1);
 
     private record Look(TopicDescription topic, Map<PartitionRef, ListedOffset> stable) {}
 
     private final Admin admin;
+    private final Monitor monitor;
+    private final TopicDescription first;
     private final RecordQuery query;
     private CompletableFuture<Optional<Look>> look =
             CompletableFuture.completedFuture(Optional.empty());
+    private Instant describedAt = Instant.EPOCH; // time of the description in the last look
     private long dueNanos = System.nanoTime();
     private Map<PartitionRef, Long> openBefore = Map.of();
     private List<Range> held = List.of();
 
-    TailWatch(Admin admin, RecordQuery query) {
+    /** Creates a watch for a tail that has started with the description {@code first}. */
+    TailWatch(Admin admin, Monitor monitor, TopicDescription first, RecordQuery query) {
         this.admin = admin;
+        this.monitor = monitor;
+        this.first = first;
         this.query = query;
     }
 
     /** Returns a new description of the topic from time to time. */
     Optional<TopicDescription> poll() {
-        if (!look.isDone() || System.nanoTime() - dueNanos < 0) {
+        Reading<TopicDescription> shared = monitor.topic(query.topic());
+        shared.refresh(INTERVAL);
+        if (!look.isDone()) {
             return Optional.empty();
         }
         Optional<Look> found = look.join();
         found.ifPresent(this::findHeld);
-        dueNanos = System.nanoTime() + INTERVAL_NANOS;
-        // The tail's consumer reports an outage.
-        look =
-                admin.describeTopic(query.topic(), true)
-                        .thenCompose(this::withStableOffsets)
-                        .handle((answer, failure) -> Optional.ofNullable(answer));
+        look = lookIfDue(shared.state());
         return found.map(Look::topic);
+    }
+
+    /** Ignores failures, because the tail's consumer reports an outage. */
+    private CompletableFuture<Optional<Look>> lookIfDue(Reading.State<TopicDescription> shared) {
+        Optional<TopicDescription> topic = shared.value().filter(this::continuesFirst);
+        if (topic.isEmpty()
+                || shared.time().equals(describedAt)
+                || System.nanoTime() - dueNanos < 0) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        describedAt = shared.time();
+        dueNanos = System.nanoTime() + INTERVAL.toNanos();
+        return withStableOffsets(topic.get())
+                .handle((answer, failure) -> Optional.ofNullable(answer));
+    }
+
+    /** Refuses a shared description of another topic of this name, or from before a partition. */
+    private boolean continuesFirst(TopicDescription topic) {
+        return topic.topicId().equals(first.topicId())
+                && topic.partitionCount() >= first.partitionCount();
     }
 
     private CompletableFuture<Look> withStableOffsets(TopicDescription topic) {
