@@ -9,6 +9,7 @@ import threading
 import time
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
 
 import grpc
 from google.rpc import code_pb2, error_details_pb2, status_pb2
@@ -187,3 +188,18 @@ class ConnectingTest(unittest.TestCase):
         client.create_topic("lost")
         client._session.connection._current = 0  # the port that refuses
         self.assertRaisesRegex(taffrail.TaffrailError, "TOPIC_EXISTS", client.create_topic, "old")
+
+    def test_an_attempt_without_credentials_does_not_count_as_sent(self) -> None:
+        connection, failures = self.connect()._session.connection, [ValueError("no such file")]
+        open_channel, caller = connection.open_channel, threading.current_thread()
+
+        def fail_once(address: str) -> grpc.Channel:
+            if failures and threading.current_thread() is caller:  # the producer connects too
+                raise failures.pop()
+            return open_channel(address)
+
+        self.enterContext(mock.patch.object(connection, "open_channel", fail_once))
+        refused = mock.Mock(side_effect=taffrail.TaffrailError("taken", "ALREADY_EXISTS"))
+        with self.assertRaisesRegex(taffrail.TaffrailError, "taken") as raised:
+            connection._retry(refused, 60, changes=True)
+        self.assertEqual(([], False), (failures, raised.exception.maybe_stored))

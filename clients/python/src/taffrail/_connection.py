@@ -29,7 +29,7 @@ ATTEMPT_SECONDS = 10.0
 _HANDSHAKE_SECONDS = 3
 _CLUSTER_ID = "taffrail-cluster-id"
 # Only the text of gRPC's error shows that a request has not left this process.
-_NOT_SENT = ("failed to connect to all", "errors resolving", "DNS resolution", "no credentials:")
+_NOT_SENT = ("failed to connect to all", "errors resolving", "DNS resolution")
 _OPTIONS = (
     ("grpc.max_receive_message_length", MAX_MESSAGE_BYTES),
     ("grpc.enable_retries", 0),
@@ -143,7 +143,7 @@ class Connection:
                 if not _errors.is_passing(error):
                     raise _errors.with_outcome(error, changes and in_doubt) from None
                 failures += 1
-                in_doubt |= not any(text in error.message for text in _NOT_SENT)
+                in_doubt |= _may_be_sent(error)
                 delay = backoff(failures, error)
                 if time.monotonic() + delay + 0.1 > deadline:
                     raise _errors.with_outcome(error, changes) from None
@@ -161,7 +161,7 @@ class Connection:
         try:
             channel = self.open_channel(address)
         except ValueError as error:  # a file may be missing while it is being renewed
-            missing = TaffrailError(f"no credentials: {error}", "UNAVAILABLE")
+            missing = _errors.NotSent(f"no credentials: {error}", "UNAVAILABLE")
             raise (missing if advertised else self._on_failure(missing)) from None
         try:
             with self._lock:
@@ -233,3 +233,9 @@ class Line:
     def close(self) -> None:
         self._channel = None
         self._loan.close()
+
+
+def _may_be_sent(error: TaffrailError) -> bool:
+    if isinstance(error, _errors.NotSent):
+        return False
+    return not any(text in error.message for text in _NOT_SENT)

@@ -68,6 +68,10 @@ class FlushTimeout(TaffrailError, TimeoutError):
     """End of the time limit of `flush`. The records are still being sent."""
 
 
+class NotSent(TaffrailError):
+    """Failure of an attempt before this client has given the request to gRPC."""
+
+
 def is_passing(error: TaffrailError) -> bool:
     """Returns whether the same request may succeed later, perhaps at another broker."""
     return (
