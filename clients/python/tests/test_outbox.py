@@ -8,9 +8,10 @@ from google.rpc import code_pb2, error_details_pb2
 from taffrail import TaffrailError
 from taffrail._entries import Entry, Extra, Gate
 from taffrail._intake import Intake
-from taffrail._outbox import Identity, Outbox
+from taffrail._outbox import Outbox
 from taffrail._records import prepare
 from taffrail._settings import Settings
+from taffrail._slots import Identity
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.records_pb2 import Records
 

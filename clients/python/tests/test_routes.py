@@ -8,10 +8,10 @@ from test_vectors import vectors
 
 from taffrail import _errors
 from taffrail._entries import Batch, Entry, Extra
-from taffrail._outbox import Identity, Outbox, Send
+from taffrail._outbox import Outbox, Send
 from taffrail._records import prepare
-from taffrail._routes import Link
 from taffrail._settings import Settings
+from taffrail._slots import Identity, Link
 from taffrail.v1 import log_service_pb2 as log
 
 

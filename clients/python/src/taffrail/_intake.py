@@ -7,8 +7,9 @@ from collections.abc import Iterable
 from taffrail import _errors
 from taffrail._entries import Batch, Entry
 from taffrail._errors import TaffrailError
-from taffrail._outbox import BATCH_HEADER_BYTES, Outbox, Topic
+from taffrail._outbox import BATCH_HEADER_BYTES, Outbox
 from taffrail._settings import Settings
+from taffrail._slots import Topic
 
 _FRESH_SECONDS = 1  # age of a topic's description up to which it may refuse a record
 _LOOKUP_SECONDS = 5  # after which a silent broker counts as down

@@ -2,9 +2,7 @@
 """State of the producer: batches and their sequences. No I/O, and no lock of its own."""
 
 import random
-from collections import deque
 from collections.abc import Callable, Collection, Iterator
-from dataclasses import dataclass, field
 from itertools import takewhile
 from typing import NamedTuple
 
@@ -16,53 +14,15 @@ from taffrail._errors import TaffrailError
 from taffrail._hashing import KeyHashes
 from taffrail._latest import POLL_SECONDS, Searches
 from taffrail._records import compress
-from taffrail._routes import STALL_SECONDS, Link, Routes, Slot
+from taffrail._routes import STALL_SECONDS, Routes
 from taffrail._settings import Settings
+from taffrail._slots import Identity, Link, Slot, Topic, Writer
 from taffrail.v1 import log_service_pb2 as log
 
 BATCH_HEADER_BYTES = 94
 _SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
 _SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
-
-
-class Identity(NamedTuple):
-    producer_id: int
-    epoch: int
-
-
-@dataclass(eq=False)
-class Topic:
-    name: str
-    topic_id: str
-    partition_count: int
-    max_bytes: int  # of the records in a batch
-    described: float
-    gone: bool = False
-    sticky: int = 0  # the partition for records without a key
-    filling: Batch | None = None  # their batch
-    writers: dict[int, "Writer"] = field(default_factory=dict)
-
-
-@dataclass(eq=False)
-class Writer:
-    """Queue of a partition. Its first `sent` batches wait for answers on the slot."""
-
-    topic: Topic
-    partition: int
-    identity: Identity | None  # None until the next stream brings a new epoch
-    queue: deque[Batch] = field(default_factory=deque)
-    next_sequence: int = 0
-    sent: int = 0
-    slot: Slot | None = None
-    slots: dict[Link, Slot] = field(default_factory=dict)  # that one, and the spare ones
-    spare_at: float = 0  # earliest time for opening another spare slot
-    leader: str | None = None  # advertised address
-    leader_epoch: int | None = None
-    failures: int = 0
-    failing_since: float = 0
-    retry_at: float = 0
-    error: TaffrailError | None = None
 
 
 class Send(NamedTuple):

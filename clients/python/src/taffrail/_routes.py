@@ -2,15 +2,11 @@
 """Choice of the stream for each partition (PROTOCOL.md). No I/O, and no lock of its own."""
 
 from collections.abc import Callable, Iterable
-from dataclasses import dataclass, field
-from typing import TYPE_CHECKING
 
 from taffrail._connection import address_backoff, backoff
 from taffrail._errors import TaffrailError
+from taffrail._slots import Link, Slot, Writer
 from taffrail.v1 import log_service_pb2 as log
-
-if TYPE_CHECKING:
-    from taffrail._outbox import Writer
 
 STALL_SECONDS = 15
 _SILENT_SECONDS = 1
@@ -18,40 +14,6 @@ _UNUSED_SECONDS = 60  # an open slot gets a response at least every 30 s
 _AVOIDED_SECONDS = 300  # after a repeated stall: the path may lose large packets
 _OPENING_SECONDS = 0.5  # for a spare slot to open, and before the next attempt
 _MAX_IN_FLIGHT = 32  # a broker remembers the offsets of so many batches
-
-
-@dataclass(eq=False, slots=True)
-class Link:
-    """State of the streams to one address, which follow each other."""
-
-    address: str | None  # None for the home stream
-    is_proven: bool = False
-    is_refused: bool = False  # a slot was closed before the proof
-    is_silent: bool = False
-    slots: dict[int, "Slot"] = field(default_factory=dict)
-    unsent: list["Slot"] = field(default_factory=list)  # their `open`
-    heard: float = 0
-    unanswered_since: float | None = None
-    failures: int = 0
-    has_stalled: bool = False
-    retry_at: float = 0
-
-    def works(self) -> bool:
-        return self.is_proven and not self.is_silent
-
-
-@dataclass(eq=False, slots=True)
-class Slot:
-    number: int
-    link: Link
-    writer: "Writer"
-    created: float
-    max_in_flight: int = 0  # 0 until it is open
-    leader_epoch: int = -1
-    is_at_leader: bool = False
-
-    def rank(self) -> tuple[int, bool]:
-        return self.leader_epoch, self.is_at_leader
 
 
 class Routes:
@@ -63,7 +25,7 @@ class Routes:
         self._wake = wake
         self._last_slot = 0
 
-    def steer(self, writer: "Writer", now: float) -> int:
+    def steer(self, writer: Writer, now: float) -> int:
         """Chooses the slot of a writer with batches. Returns how many may be in flight there."""
         slot = writer.slot
         if slot is None:
@@ -86,7 +48,7 @@ class Routes:
             return 1  # otherwise the whole buffer would be forwarded during the handshake
         return slot.max_in_flight
 
-    def _try_leader(self, writer: "Writer", now: float) -> bool:
+    def _try_leader(self, writer: Writer, now: float) -> bool:
         """Opens a spare slot at the leader. Returns whether it will probably be open soon."""
         if not writer.leader:
             return False
@@ -103,7 +65,7 @@ class Routes:
         self._wake(slot.link)
         return slot
 
-    def _slot_on(self, link: Link, writer: "Writer", now: float) -> Slot:
+    def _slot_on(self, link: Link, writer: Writer, now: float) -> Slot:
         if link not in writer.slots:
             if link.unanswered_since is None:
                 link.unanswered_since = now
@@ -160,7 +122,7 @@ class Routes:
                 link.has_stalled = True
             link.is_proven = link.is_refused = link.is_silent = False
 
-    def check(self, active: Iterable["Writer"], now: float) -> set[Link]:
+    def check(self, active: Iterable[Writer], now: float) -> set[Link]:
         """Called regularly. Returns the links whose streams must end."""
         for writer in active:
             for link, slot in writer.slots.items():

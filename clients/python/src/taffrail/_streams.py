@@ -11,8 +11,8 @@ import grpc
 
 from taffrail._connection import ATTEMPT_SECONDS, Connection, backoff
 from taffrail._errors import TaffrailError
-from taffrail._outbox import Identity, Outbox, Send
-from taffrail._routes import Link
+from taffrail._outbox import Outbox, Send
+from taffrail._slots import Identity, Link
 from taffrail._waiting import Signal, block, start_thread
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.log_service_pb2_grpc import LogServiceStub
