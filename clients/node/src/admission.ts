@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import { TaffrailError } from "./errors.js";
 import type { Settings } from "./options.js";
-import { type Batch, BATCH_HEADER_BYTES, type Outbox, type Topic } from "./outbox.js";
+import { BATCH_HEADER_BYTES, type Outbox } from "./outbox.js";
 import type { Stored } from "./records.js";
+import type { Batch, Topic } from "./slots.js";
 import { onAbort, Signal } from "./waiting.js";
 
 const FRESH_MS = 1_000; // age of a topic's description up to which it may refuse a record

@@ -2,7 +2,6 @@
 import { create } from "@bufbuild/protobuf";
 import { Flow } from "./flow.js";
 import { type GroupPosition, GroupPositionSchema } from "./generated/taffrail/v1/group_service_pb.js";
-import { type Origin, Stamp } from "./origin.js";
 import type { ConsumedRecord } from "./records.js";
 
 export const MAX_RESPONSE_BYTES = 1 << 20;
@@ -32,6 +31,37 @@ export function isAfter(one: Position, other: Position): boolean {
 
 export function keyOf(topic: string, partition: number): string {
   return `${topic} ${partition}`;
+}
+
+/** Consumer and grant under which records were delivered. A seek begins a new one. */
+export interface Origin {
+  owner: object;
+  holding: Holding;
+}
+
+/** Base that makes a subclass add its fields to an existing object. */
+class Existing {
+  constructor(target: object) {
+    return target;
+  }
+}
+
+/** Private field on a record, which stays a plain object. A WeakMap would cost more than the decoding. */
+export class Stamp extends Existing {
+  readonly #origin: Origin;
+
+  private constructor(record: object, origin: Origin) {
+    super(record);
+    this.#origin = origin;
+  }
+
+  static put(record: object, origin: Origin): void {
+    new Stamp(record, origin);
+  }
+
+  static read(record: object): Origin | undefined {
+    return #origin in record ? record.#origin : undefined;
+  }
 }
 
 /** Partition under one grant. Its positions are in the order in which a record passes them. */

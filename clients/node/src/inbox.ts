@@ -9,8 +9,16 @@ import {
   type GroupPosition,
 } from "./generated/taffrail/v1/group_service_pb.js";
 import { WrongUse } from "./checks.js";
-import { type Chunk, Holding, isAfter, keyOf, type Position, positionAfter, positionOf } from "./holding.js";
-import { Stamp } from "./origin.js";
+import {
+  type Chunk,
+  Holding,
+  isAfter,
+  keyOf,
+  type Position,
+  positionAfter,
+  positionOf,
+  Stamp,
+} from "./holding.js";
 import type { ConsumedRecord } from "./records.js";
 
 type Request = MessageInitShape<typeof ConsumeRequestSchema>;

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-import type { MessageInitShape } from "@bufbuild/protobuf";
-import { murmur2, type Prepared, RecordsWriter } from "./codec.js";
+import { murmur2, type Prepared } from "./codec.js";
 import type { Codec } from "./compression.js";
 import {
   backoffMs,
@@ -11,110 +10,16 @@ import {
   TaffrailError,
   withOutcome,
 } from "./errors.js";
-import type { ProduceRequestSchema, ProduceResponse } from "./generated/taffrail/v1/log_service_pb.js";
+import type { ProduceResponse } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Settings } from "./options.js";
-import type { Stored } from "./records.js";
-import { type Link, Routes, type Slot, STALL_MS } from "./routes.js";
-import { sampledTrace, type TraceHeaders } from "./tracing.js";
+import { Routes, STALL_MS } from "./routes.js";
+import { Batch, type Identity, type Link, type Request, type Slot, Topic, Writer } from "./slots.js";
+import { sampledTrace } from "./tracing.js";
 
 export const BATCH_HEADER_BYTES = 94;
 const SEAL_MS = 1_000; // after the linger, because the records of a batch share one time limit
 
 export type OutboxSettings = Settings & { codec?: Codec };
-
-export type Request = MessageInitShape<typeof ProduceRequestSchema>;
-
-export interface Identity {
-  producerId: bigint;
-  producerEpoch: number;
-}
-
-/** Records for one partition. It takes more of them until it is sealed. */
-export class Batch {
-  readonly writer = new RecordsWriter();
-  /** Resolves with the place of the first record. */
-  readonly stored: Promise<Stored>;
-  settle!: (outcome: Stored | Promise<never>) => void;
-  count = 0;
-  size = 0;
-  baseMs = 0;
-  maxMs = 0;
-  sealed = false;
-  awaited = false;
-  maybeStored = false;
-  expectedOffset?: bigint;
-  sequence?: number;
-  payload?: ReturnType<RecordsWriter["finish"]>;
-  trace?: TraceHeaders;
-  /** Time by which the first `#dated` records had been added. */
-  youngest: number;
-  #dated = 1;
-
-  constructor(readonly created: number) {
-    this.youngest = created;
-    this.stored = new Promise((resolve) => (this.settle = resolve));
-  }
-
-  /** Dates the records since the last call. That saves reading the clock for each. */
-  date(now: number): void {
-    if (this.count > this.#dated) [this.youngest, this.#dated] = [now, this.count];
-  }
-}
-
-export class Topic {
-  readonly writers = new Map<number, Writer>();
-  partitionCount = 0;
-  /** Of the records in a batch. */
-  maxBytes = 0;
-  described = 0;
-  gone = false;
-  /** The partition for records without a key, and their batch. */
-  sticky = Math.floor(Math.random() * 2 ** 30);
-  filling?: Batch;
-
-  constructor(
-    readonly name: string,
-    readonly id: string,
-  ) {}
-}
-
-/** Queue of a partition. Its first `sent` batches wait for answers on the slot. */
-export class Writer {
-  readonly queue: Batch[] = [];
-  nextSequence = 0;
-  sent = 0;
-  slot?: Slot;
-  /** That slot, and the spare ones. */
-  readonly slots = new Map<Link, Slot>();
-  /** Earliest time for opening another spare slot. */
-  spareAt = 0;
-  /** Advertised address. */
-  leader = "";
-  leaderEpoch?: number;
-  failures = 0;
-  failingSince = 0;
-  retryAt = 0;
-  error?: TaffrailError;
-
-  constructor(
-    readonly topic: Topic,
-    readonly partition: number,
-    /** Undefined until the next stream brings a new epoch. */
-    public identity: Identity | undefined,
-  ) {}
-
-  /** Returns the youngest batch that fails if the oldest does: those that may be stored fail together. */
-  lastToFailWithOldest(): Batch | undefined {
-    let last = Math.max(0, this.sent - 1);
-    while (this.queue[last + 1]?.maybeStored) last++;
-    return this.queue[last];
-  }
-
-  renumberFrom(sequence: number): void {
-    this.nextSequence = sequence;
-    this.queue.forEach((batch) => (batch.sequence = undefined));
-  }
-}
 
 /** Records that are not acknowledged yet, and the decisions about them (PROTOCOL.md). No I/O. */
 export class Outbox {

@@ -9,8 +9,9 @@ import { asFailure, backoffMs, closed, isPassing, TaffrailError, withOutcome } f
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
 import { Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
 import { Outage } from "./log.js";
-import { type Batch, Outbox, type OutboxSettings, partitionOf, type Topic } from "./outbox.js";
+import { Outbox, type OutboxSettings, partitionOf } from "./outbox.js";
 import type { Stored } from "./records.js";
+import type { Batch, Topic } from "./slots.js";
 import type { ClientStats } from "./stats.js";
 import { Streams } from "./streams.js";
 import { unlessAborted } from "./waiting.js";

@@ -1,81 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 import { addressBackoffMs, backoffMs, type TaffrailError } from "./errors.js";
-import type { Opened } from "./generated/taffrail/v1/log_service_pb.js";
-import type { Request, Writer } from "./outbox.js";
+import { Link, OPENING_MS, Slot, type Writer } from "./slots.js";
 
 export const STALL_MS = 15_000;
-/** Time for a spare slot to open, and before the next attempt. */
-export const OPENING_MS = 500;
 const SILENT_MS = 1_000;
 const UNUSED_MS = 60_000; // an open slot gets a response at least every 30 s
 const AVOIDED_MS = 300_000; // after a repeated stall: the path may lose large packets
-const MAX_IN_FLIGHT = 32; // a broker remembers the offsets of so many batches
-
-/** State of the streams to one address, which follow each other. */
-export class Link {
-  readonly slots = new Map<number, Slot>();
-  unsent: Request[] = [];
-  isProven: boolean;
-  /** True if a slot was closed before the proof. */
-  isRefused = false;
-  isSilent = false;
-  heard = 0;
-  unansweredSince?: number;
-  failures = 0;
-  hasStalled = false;
-  retryAt = 0;
-
-  /** The address of the home stream is empty. */
-  constructor(readonly address: string) {
-    this.isProven = !address;
-  }
-
-  get works(): boolean {
-    return this.isProven && !this.isSilent;
-  }
-
-  onResponse(now: number): void {
-    [this.heard, this.unansweredSince, this.isSilent] = [now, undefined, false];
-  }
-}
-
-export class Slot {
-  /** 0 until it is open. */
-  maxInFlight = 0;
-  leaderEpoch = -1;
-  isAtLeader = false;
-
-  constructor(
-    readonly number: number,
-    readonly link: Link,
-    readonly writer: Writer,
-    readonly created: number,
-  ) {}
-
-  drop(maybeStored: boolean): void {
-    const { link, writer } = this;
-    link.slots.delete(this.number);
-    writer.slots.delete(link);
-    if (writer.slot !== this) return;
-    writer.queue.slice(0, writer.sent).forEach((batch) => (batch.maybeStored ||= maybeStored));
-    [writer.slot, writer.sent] = [undefined, 0];
-  }
-
-  onOpened({ maxInFlight, leaderEpoch, leaderAddress, forwarded }: Opened): void {
-    const { link, writer } = this;
-    [link.isProven, link.failures] = [true, 0];
-    this.maxInFlight = Math.min(maxInFlight, MAX_IN_FLIGHT);
-    [this.leaderEpoch, this.isAtLeader] = [leaderEpoch, !forwarded];
-    if (leaderEpoch >= (writer.leaderEpoch ?? 0))
-      [writer.leader, writer.leaderEpoch] = [leaderAddress, leaderEpoch];
-  }
-
-  onSpareClosed(now: number): void {
-    this.drop(false);
-    this.link.isRefused = !this.link.isProven;
-    if (!this.maxInFlight) this.writer.spareAt = now + OPENING_MS;
-  }
-}
 
 /** Choice of the stream for each partition (PROTOCOL.md). No I/O. */
 export class Routes {

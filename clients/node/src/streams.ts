@@ -4,8 +4,8 @@ import { ATTEMPT_MS, type Connection } from "./connection.js";
 import { asFailure, backoffMs, TaffrailError } from "./errors.js";
 import { LogService } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Outage } from "./log.js";
-import type { Outbox, Request } from "./outbox.js";
-import { type Link, OPENING_MS } from "./routes.js";
+import type { Outbox } from "./outbox.js";
+import { type Link, OPENING_MS, type Request } from "./slots.js";
 
 const REQUEST_OVERHEAD_BYTES = 400; // at most, beside its records and its trace
 const now = (): number => performance.now();

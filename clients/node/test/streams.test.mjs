@@ -8,7 +8,8 @@ import { test } from "node:test";
 import { credentials, Metadata } from "@grpc/grpc-js";
 import { AdminService } from "taffrail/v1/admin_service_pb";
 import { Channel } from "../build/channel.js";
-import { OPENING_MS, Routes } from "../build/routes.js";
+import { Routes } from "../build/routes.js";
+import { OPENING_MS } from "../build/slots.js";
 import { Streams } from "../build/streams.js";
 
 test("a connection that succeeds after the end of its channel is closed unused", async (t) => {
