@@ -5,10 +5,20 @@ import { ATTEMPT_MS, type Connection } from "./connection.js";
 import { addressBackoffMs, asFailure, isPassing } from "./errors.js";
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
 import { LogService } from "./generated/taffrail/v1/log_service_pb.js";
-import type { Subscription } from "./subscription.js";
+import type { Inbox } from "./inbox.js";
 import { onAbort } from "./waiting.js";
 
 const SETTLED_MS = 30_000;
+
+/** What the search needs of a subscription. */
+export interface Movable {
+  readonly inbox: Inbox;
+  readonly stopped: AbortSignal;
+  isHealthy(): boolean;
+  notify(): void;
+  until(condition: () => boolean): Promise<boolean>;
+  warn(message: string): void;
+}
 
 /** Mover of a consumer's stream to a broker in the client's rack (PROTOCOL.md). */
 export class Rack {
@@ -17,7 +27,7 @@ export class Rack {
 
   constructor(
     private readonly connection: Connection,
-    private readonly subscription: Subscription,
+    private readonly subscription: Movable,
   ) {}
 
   /** Runs a stream, and continues it in the rack if possible. */

@@ -4,7 +4,16 @@ import { listEnds, MAX_QUERIES } from "./ends.js";
 import { asFailure, backoffMs, fromStatus, isPassing, TaffrailError } from "./errors.js";
 import { Isolation } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Holding } from "./holding.js";
-import type { Subscription } from "./subscription.js";
+import type { Inbox } from "./inbox.js";
+
+/** What the seeks need of a subscription. */
+export interface Seekable {
+  readonly inbox: Inbox;
+  readonly error?: TaffrailError;
+  fail(error: TaffrailError): void;
+  notify(): void;
+  warn(message: string): void;
+}
 
 /** Guard against seeks beyond the end of a log. The broker would commit them, and so skip records. */
 export class Seeks {
@@ -12,7 +21,7 @@ export class Seeks {
   isChecking = false;
 
   constructor(
-    private readonly subscription: Subscription,
+    private readonly subscription: Seekable,
     private readonly connection: Connection,
     private readonly signal: AbortSignal,
   ) {}
