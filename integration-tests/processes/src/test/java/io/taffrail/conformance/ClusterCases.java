@@ -14,7 +14,7 @@ import java.util.stream.Collectors;
 record ClusterCases(Run run) {
     private static final int PARTITIONS = 12;
 
-    @Case
+    @Case(alone = true)
     void aMixedGroupSkipsNothingWhileAMemberAndALeaderAreKilled() throws Exception {
         underLoad(
                 600,

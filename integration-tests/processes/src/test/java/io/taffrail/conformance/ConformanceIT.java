@@ -4,6 +4,7 @@ package io.taffrail.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.cluster.ClusterProcesses;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -12,19 +13,27 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingDeque;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -33,10 +42,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.opentest4j.TestAbortedException;
 
 /**
- * Runs all cases with each client package whose toolchain is present, and prints the table. {@code
- * -Dconformance.only=REGEX} selects cases by their names.
+ * Runs all cases with each client package whose toolchain is present, and prints the table. Three
+ * cases run at a time, except those that are {@link Case#alone()}. {@code -Dconformance.only=REGEX}
+ * selects cases by their names.
  */
 @Timeout(600)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("clients")
 class ConformanceIT {
     private static final List<Class<?>> AREAS =
@@ -55,29 +66,53 @@ class ConformanceIT {
                     TransactionCases.class,
                     ClusterCases.class);
 
-    private static final Map<Library, Adapter> ADAPTERS = new LinkedHashMap<>();
+    private static final List<Lane> LANES = List.of(new Lane(), new Lane(), new Lane());
+    private static final BlockingDeque<Lane> IDLE = new LinkedBlockingDeque<>(LANES);
+    private static final ExecutorService THREADS = Executors.newFixedThreadPool(LANES.size());
+    private static final List<Library> LIBRARIES = new ArrayList<>();
     private static final Map<Toolchain, TestAbortedException> SKIPPED = new TreeMap<>();
-    private static final List<String> TABLE = new ArrayList<>();
+    private static final List<String> TABLE = new CopyOnWriteArrayList<>();
 
     @TempDir private static Path folder;
     private static Stage stage;
 
     @BeforeAll
-    static void start() throws IOException {
+    static void start() throws Exception {
         assumeTrue(ClusterProcesses.canRelay(), "the proxies need Linux");
-        List<Library> libraries = new ArrayList<>();
+        installPackages();
+        LIBRARIES.add(Library.java());
+        stage = new Stage(folder);
+        for (Lane lane : LANES) {
+            lane.start(LIBRARIES, stage.cluster().bootstrap());
+        }
+    }
+
+    private static void installPackages() throws Exception {
+        Map<Toolchain, Future<List<Library>>> installations = new TreeMap<>();
         for (Toolchain toolchain : Toolchain.values()) {
+            Path project = Files.createDirectory(project(toolchain));
+            installations.put(toolchain, THREADS.submit(() -> toolchain.install(project)));
+        }
+        for (var installation : installations.entrySet()) {
             try {
-                libraries.addAll(toolchain.install(Files.createDirectory(project(toolchain))));
+                LIBRARIES.addAll(resultOf(installation.getValue()));
             } catch (TestAbortedException e) {
-                SKIPPED.put(toolchain, e);
+                SKIPPED.put(installation.getKey(), e);
             }
         }
-        libraries.add(Library.java());
-        for (Library library : libraries) {
-            ADAPTERS.put(library, library.start());
+    }
+
+    /** Waits for a task, and throws its own failure, by which a report tells the kind. */
+    @CanIgnoreReturnValue
+    private static <T> T resultOf(Future<T> task) throws Exception {
+        try {
+            return task.get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Error error) {
+                throw error;
+            }
+            throw (Exception) e.getCause();
         }
-        stage = new Stage(folder);
     }
 
     private static Path project(Toolchain toolchain) {
@@ -86,7 +121,8 @@ class ConformanceIT {
 
     @AfterAll
     static void stop() throws IOException {
-        ADAPTERS.values().forEach(Adapter::close);
+        THREADS.shutdownNow();
+        LANES.forEach(Lane::close);
         if (stage != null) {
             stage.close();
         }
@@ -95,7 +131,7 @@ class ConformanceIT {
                 (toolchain, why) -> System.out.println(toolchain + " is " + why.getMessage()));
     }
 
-    private static Stream<Named<Method>> cases(boolean isLong) {
+    private static Stream<Named<Method>> cases(Predicate<Case> kind) {
         return AREAS.stream()
                 .flatMap(
                         area ->
@@ -104,7 +140,7 @@ class ConformanceIT {
                 .filter(
                         method ->
                                 method.isAnnotationPresent(Case.class)
-                                        && method.getAnnotation(Case.class).isLong() == isLong)
+                                        && kind.test(method.getAnnotation(Case.class)))
                 .filter(
                         method ->
                                 method.getName()
@@ -112,51 +148,66 @@ class ConformanceIT {
                 .map(method -> Named.of(method.getName(), method));
     }
 
-    static Stream<Named<Method>> shortCases() {
-        return cases(false);
+    /** Queues all cases that may share the cluster for the lanes, and returns their results. */
+    static List<Named<Future<?>>> startSharingCases() {
+        return cases(terms -> !terms.alone() && !terms.isLong())
+                .map(each -> Named.<Future<?>>of(each.getName(), submit(each.getPayload())))
+                .toList();
+    }
+
+    private static Future<?> submit(Method script) {
+        return THREADS.submit(
+                () -> {
+                    play(script);
+                    return null;
+                });
+    }
+
+    static Stream<Named<Method>> loneCases() {
+        return cases(terms -> terms.alone() && !terms.isLong());
     }
 
     static Stream<Named<Method>> longCases() {
-        return cases(true);
+        return cases(Case::isLong);
+    }
+
+    /** Only waits for its case, so the table has the true time. */
+    @Order(1) // before a node restarts, after which leaders move back to it
+    @ParameterizedTest(allowZeroInvocations = true)
+    @MethodSource("startSharingCases")
+    void allPackagesPassBesideOtherCases(Future<?> result) throws Exception {
+        resultOf(result);
     }
 
     @ParameterizedTest(allowZeroInvocations = true)
-    @MethodSource("shortCases")
+    @MethodSource("loneCases")
     void allPackagesPass(Method script) throws Exception {
-        Case terms = script.getAnnotation(Case.class);
-        Map<Library, Adapter> players = new LinkedHashMap<>(ADAPTERS);
-        players.keySet().removeIf(library -> library.isJava() && terms.notInJava());
-        List<Library> planted = plant(terms.finds());
-        long startNanos = System.nanoTime();
-        Map<String, Throwable> failures;
-        try {
-            for (Library library : planted) {
-                players.put(library, library.start());
-            }
-            failures = new Round(script, stage).play(players);
-        } finally {
-            planted.stream().map(players::get).filter(Objects::nonNull).forEach(Adapter::close);
-            stage.clear();
-        }
-        for (Library library : List.copyOf(ADAPTERS.keySet())) {
-            if (failures.containsKey(library.name())) { // its clients and members still run
-                ADAPTERS.put(library, library.start()).close();
-            }
-        }
-        TABLE.add(
-                row(
-                        script,
-                        players.keySet(),
-                        failures,
-                        Duration.ofNanos(System.nanoTime() - startNanos)));
-        judge(script, planted, failures);
+        play(script);
     }
 
     @Tag("soak")
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("longCases")
     void allPackagesPassALongCase(Method script) throws Exception {
-        allPackagesPass(script);
+        play(script);
+    }
+
+    private static void play(Method script) throws Exception {
+        Case terms = script.getAnnotation(Case.class);
+        List<Library> planted = plant(terms.finds());
+        List<Library> players = new ArrayList<>(LIBRARIES);
+        players.removeIf(library -> library.isJava() && terms.notInJava());
+        players.addAll(planted);
+        Lane lane = IDLE.takeFirst();
+        long startNanos = System.nanoTime();
+        Map<String, Throwable> failures;
+        try {
+            failures = lane.play(new Round(script, stage), players);
+        } finally {
+            IDLE.addFirst(lane); // lone cases keep one lane, which loads their code only once
+        }
+        TABLE.add(row(script, players, failures, Duration.ofNanos(System.nanoTime() - startNanos)));
+        judge(script, planted, failures);
     }
 
     private static List<Library> plant(PlantedBug... bugs) throws IOException {
@@ -170,7 +221,10 @@ class ConformanceIT {
     }
 
     private static String row(
-            Method script, Set<Library> libraries, Map<String, Throwable> failures, Duration time) {
+            Method script,
+            List<Library> libraries,
+            Map<String, Throwable> failures,
+            Duration time) {
         String results =
                 libraries.stream()
                         .map(Library::name)
@@ -197,7 +251,7 @@ class ConformanceIT {
     @Timeout(1_800)
     @Test
     void workersOfAllLanguagesFinishManyJobsThroughManyFaults() throws Exception {
-        try (QueueUnderFaults scenario = new QueueUnderFaults(stage, ADAPTERS.keySet())) {
+        try (QueueUnderFaults scenario = new QueueUnderFaults(stage, LIBRARIES)) {
             scenario.run(100_000, 50);
         } finally {
             stage.clear();
@@ -205,6 +259,7 @@ class ConformanceIT {
     }
 
     /** A block in the language {@code output} must be the output of the program before it. */
+    @Order(2)
     @ParameterizedTest
     @EnumSource
     void theExamplesOfTheReadmeRun(Toolchain toolchain) throws Exception {

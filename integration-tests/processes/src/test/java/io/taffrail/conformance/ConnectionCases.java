@@ -31,10 +31,7 @@ record ConnectionCases(Run run) {
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             String bootstrap =
                     "127.0.0.1:%d,%s,%s"
-                            .formatted(
-                                    silent.getLocalPort(),
-                                    FreePorts.next(),
-                                    run.stage().cluster().node(0).api());
+                            .formatted(silent.getLocalPort(), FreePorts.next(), run.addressOf(0));
             for (String value : Run.numbered("v", 3)) {
                 run.connectTo(bootstrap, "connectTimeoutMs", 60_000)
                         .send(Client.texts(List.of(value)));
@@ -45,7 +42,7 @@ record ConnectionCases(Run run) {
                 .isEqualTo("UNAVAILABLE");
     }
 
-    @Case
+    @Case(alone = true)
     void hostNamesAndIpv6AreAddresses() throws Exception {
         run.judge().create(run.name(), 1);
         ClusterNode node = run.stage().cluster().node(1);
@@ -64,7 +61,7 @@ record ConnectionCases(Run run) {
         }
     }
 
-    @Case
+    @Case(alone = true)
     void aCertificateIdentifiesAClientAndPlainTextIsRefused() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());
@@ -86,7 +83,7 @@ record ConnectionCases(Run run) {
         assertThat(run.refusalOf(address)).isEqualTo("BAD_CREDENTIALS");
     }
 
-    @Case
+    @Case(alone = true)
     void certificatesComeFromMemory() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());
@@ -105,7 +102,7 @@ record ConnectionCases(Run run) {
         assertThat(judgeOf(node).values(run.name(), 0)).containsExactly("secret");
     }
 
-    @Case
+    @Case(alone = true)
     void aTokenFunctionIsAskedAgainAfterAnExpiryAndAFailure() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());
@@ -133,7 +130,7 @@ record ConnectionCases(Run run) {
         assertThat(run.log()).doesNotContain(token);
     }
 
-    @Case
+    @Case(alone = true)
     void deniedAccessFailsAtOnce() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());
@@ -151,7 +148,7 @@ record ConnectionCases(Run run) {
     }
 
     /** The node also ends each connection after a second. */
-    @Case
+    @Case(alone = true)
     void anExpiredTokenIsRenewedWithoutLossOrRepetition() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());

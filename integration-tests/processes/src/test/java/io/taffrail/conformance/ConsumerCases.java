@@ -25,7 +25,7 @@ record ConsumerCases(Run run) {
         assertThat(done.get()).hasSameSizeAs(stored);
     }
 
-    @Case(finds = PlantedBug.MISSING_OWNED)
+    @Case(alone = true, finds = PlantedBug.MISSING_OWNED)
     void aReconnectionRepeatsNothing() throws Exception {
         Member member = run.begin(1).join("rejoinTimeoutMs", 60_000);
         run.append(0, "a", "hold", "b");

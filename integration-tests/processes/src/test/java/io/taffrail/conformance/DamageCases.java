@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Cases in which a bit changes on the leader's disk. */
 record DamageCases(Run run) {
-    @Case
+    @Case(alone = true)
     void aMemberGetsADamagedRecordFromAnotherReplica() throws Exception {
         // Another broker would read its own replica, and not meet the damage.
         Client client = run.beginAtLeader();
@@ -24,7 +24,7 @@ record DamageCases(Run run) {
                 () -> partition().getLeaderEpoch() > 0 && partition().getIsrCount() == 3);
     }
 
-    @Case
+    @Case(alone = true)
     void aMemberStopsAtTheDamageOfTheOnlyReplica() throws Exception {
         run.judge().createWithOneReplica(run.name());
         List<JsonNode> written = writeAndDamageTheSecond();

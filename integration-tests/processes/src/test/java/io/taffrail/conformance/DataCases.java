@@ -159,7 +159,7 @@ record DataCases(Run run) {
                 .toList();
     }
 
-    @Case
+    @Case(alone = true)
     void aRecordAbove4MiBArrives() throws Exception {
         run.judge().create(run.name(), 1, "max.message.bytes=8388608", "flush=os");
         byte[] value = new byte[5 << 20];

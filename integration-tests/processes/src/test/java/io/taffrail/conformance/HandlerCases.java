@@ -120,7 +120,7 @@ record HandlerCases(Run run) {
         }
     }
 
-    @Case
+    @Case(alone = true)
     void otherKeysPassAnUnfinishedRecordButTheCommitDoesNot() throws Exception {
         Client client = run.begin(1);
         appendKeyed(0, Stream.of("a=v", "b=hold", "c=outage", "b=v", "c=v"));
@@ -173,7 +173,7 @@ record HandlerCases(Run run) {
     }
 
     /** The backlog is larger than what a broker delivers without a commit. */
-    @Case
+    @Case(alone = true)
     void aStuckPartitionLetsTheOthersPassAndShowsItsLag() throws Exception {
         Member member = run.begin(2).join("concurrency", 1, "retry", QUICKLY);
         run.append(0, "outage");

@@ -26,7 +26,7 @@ record OutageCases(Run run) {
                 .sum();
     }
 
-    @Case
+    @Case(alone = true)
     void anOutageDropsOnlyOldRecordsAndIsLogged() throws Exception {
         Client client = run.begin(1, "deliveryTimeoutMs", DELIVERY_TIMEOUT_MS);
         List<String> values = Run.numbered("v", 100);
@@ -67,7 +67,7 @@ record OutageCases(Run run) {
         assertThat(droppedInTheLog()).isEqualTo(failed.size());
     }
 
-    @Case
+    @Case(alone = true)
     void aMemberReportsAnOutageAndItsEnd() throws Exception {
         Member member = run.begin(1).join("concurrency", 2);
         run.append(0, "a");
@@ -85,7 +85,7 @@ record OutageCases(Run run) {
         member.await("it is healthy", () -> member.stats().get("healthy").asBoolean());
     }
 
-    @Case
+    @Case(alone = true)
     void flushAndCloseKeepTheirTimeLimits() throws Exception {
         Client flushing = run.begin(1);
         Client closing = run.connect();
@@ -109,7 +109,7 @@ record OutageCases(Run run) {
         assertThat(stored()).containsExactly("a", "b", "kept");
     }
 
-    @Case
+    @Case(alone = true)
     void aClientStartsAndBuffersWhileTheBrokersAreAway() throws Exception {
         List<String> values = Run.numbered("v", 50);
         run.judge().create(run.name(), 3);
@@ -136,7 +136,7 @@ record OutageCases(Run run) {
     }
 
     /** Go runs no code at the end of a program, so its Close can only report the loss. */
-    @Case
+    @Case(alone = true)
     void theEndOfAProgramDropsNothingInSilence() throws Exception {
         List<String> values = Run.numbered("v", 1_000);
         run.judge().create(run.name(), 1);

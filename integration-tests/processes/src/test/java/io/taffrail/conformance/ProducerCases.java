@@ -24,7 +24,7 @@ record ProducerCases(Run run) {
         return run.judge().values(run.name(), 0);
     }
 
-    @Case
+    @Case(alone = true)
     void recordsWhoseAnswersAreLostAreStoredOnce() throws Exception {
         List<String> values = Run.numbered("x".repeat(500), 300);
         Client client = run.begin(1, "batchBytes", 2_048);
@@ -45,7 +45,7 @@ record ProducerCases(Run run) {
     }
 
     /** The records are equal, so that the broker would take a reused sequence for a retry. */
-    @Case(finds = PlantedBug.REUSED_SEQUENCE)
+    @Case(alone = true, finds = PlantedBug.REUSED_SEQUENCE)
     void aTimeoutIsReportedAndTheNextRecordIsStored() throws Exception {
         Client client = run.begin(2, "deliveryTimeoutMs", DELIVERY_TIMEOUT_MS);
         Client closing = run.connect("deliveryTimeoutMs", DELIVERY_TIMEOUT_MS);
@@ -67,7 +67,7 @@ record ProducerCases(Run run) {
         assertThat(stored()).containsExactly("same", "same", "same");
     }
 
-    @Case
+    @Case(alone = true)
     void aFullBufferBlocksTheSender() throws Exception {
         List<String> values = Run.numbered("x".repeat(1_000), 400);
         // A move to the leader would wait for an answer, and not send the rest of the buffer.
@@ -87,7 +87,7 @@ record ProducerCases(Run run) {
         assertThat(stored().subList(1, stored().size())).isEqualTo(values);
     }
 
-    @Case
+    @Case(alone = true)
     void aSlowNetworkKeepsTheOrderOfKeys() throws Exception {
         Client client = run.begin(3, "batchBytes", 1_024);
         run.together(() -> run.stage().delayClients(Duration.ofMillis(20)));
@@ -190,7 +190,7 @@ record ProducerCases(Run run) {
         assertThat(stored()).isEqualTo(values);
     }
 
-    @Case
+    @Case(alone = true)
     void aRecordCarriesTheTraceOfItsSender() throws Exception {
         String trace = "00-" + "1f".repeat(16) + "-";
         String parent = trace + "2e".repeat(8) + "-01";
@@ -215,7 +215,7 @@ record ProducerCases(Run run) {
                 .doesNotContain(parent);
     }
 
-    @Case
+    @Case(alone = true)
     void aConditionalAppendIsAtomicAndSurvivesALostAnswer() throws Exception {
         Client client = run.begin(1);
         client.call("append", "records", Client.texts(List.of("a", "b")), "expectedOffset", 0);

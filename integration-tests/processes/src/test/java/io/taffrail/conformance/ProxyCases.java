@@ -14,7 +14,7 @@ import java.util.List;
 record ProxyCases(Run run) {
     private static final int DELIVERY_TIMEOUT_MS = 8_000;
 
-    @Case
+    @Case(alone = true)
     void whatIsTooLargeForAProxyFailsWithThatCause() throws Exception {
         String proxy = run.stage().behindNginx();
         try (TaffrailClient admin = TaffrailClient.connect(proxy)) {

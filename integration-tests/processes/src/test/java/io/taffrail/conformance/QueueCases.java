@@ -69,7 +69,7 @@ record QueueCases(Run run) {
         assertThat(worker.runs()).hasSize(7).allMatch(each -> each.endsWith("#1"));
     }
 
-    @Case
+    @Case(alone = true)
     void aWorkerThatStopsFinishesItsTasksAndSpendsNoOtherAttempt() throws Exception {
         Client client = begin("hold-1", "hold-2");
         Worker first = client.work(5);
@@ -111,7 +111,7 @@ record QueueCases(Run run) {
                 .contains("concurrency");
     }
 
-    @Case
+    @Case(alone = true)
     void aWorkerKeepsItsTasksWhenItsConnectionsBreakAndLoseResponses() throws Exception {
         Worker worker = begin("hold").work(10);
         worker.awaitRuns(1);
@@ -128,7 +128,7 @@ record QueueCases(Run run) {
         assertThat(worker.runs()).containsExactlyInAnyOrder("hold#1", "a#1", "b#1");
     }
 
-    @Case
+    @Case(alone = true)
     void aWorkerOutlivesItsOldConnections() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());

@@ -55,6 +55,25 @@ final class Round {
         return script.getName();
     }
 
+    /** Returns whether no other case runs at the same time as this one. */
+    boolean isAlone() {
+        Case terms = script.getAnnotation(Case.class);
+        return terms.alone() || terms.isLong();
+    }
+
+    /** Deletes the topics of this case. If it ran alone, also ends its faults. */
+    void clear() throws Exception {
+        if (isAlone()) {
+            stage.clear();
+            return;
+        }
+        for (String topic : stage.judge().topics()) {
+            if (topic.equals(name()) || topic.startsWith(name() + ".")) {
+                stage.judge().delete(topic);
+            }
+        }
+    }
+
     Stage stage() {
         return stage;
     }

@@ -61,7 +61,7 @@ record RouteCases(Run run) {
         return bytes;
     }
 
-    @Case
+    @Case(alone = true)
     void aProducerFollowsTheLeaders() throws Exception {
         try (Proxy proxy = new Proxy(run.stage())) {
             Client client = begin(proxy, "batchBytes", 1_024);
@@ -91,7 +91,7 @@ record RouteCases(Run run) {
         }
     }
 
-    @Case(notInJava = true)
+    @Case(alone = true, notInJava = true)
     void oneAddressIsEnoughUntilTheAdvertisedOnesAnswer() throws Exception {
         try (Proxy proxy = new Proxy(run.stage());
                 Adapter program = run.library().start()) {
@@ -114,7 +114,7 @@ record RouteCases(Run run) {
         }
     }
 
-    @Case
+    @Case(alone = true)
     void silentBrokersDoNotStopThePartitionsOfAnother() throws Exception {
         try (Proxy proxy = new Proxy(run.stage())) {
             Client client = begin(proxy);
@@ -130,7 +130,7 @@ record RouteCases(Run run) {
         }
     }
 
-    @Case
+    @Case(alone = true)
     void aProducerLeavesASilentLeaderThatIsReplaced() throws Exception {
         try (Proxy proxy = new Proxy(run.stage())) {
             Client client = begin(proxy);
@@ -152,7 +152,7 @@ record RouteCases(Run run) {
     }
 
     /** Java has no broker for a whole consumer. It chooses a replica for each partition. */
-    @Case(notInJava = true)
+    @Case(alone = true, notInJava = true)
     void aConsumerUsesItsRackWhileThatAnswers() throws Exception {
         try (Proxy proxy = new Proxy(run.stage())) {
             Client client = begin(proxy, "rack", "rack-2");

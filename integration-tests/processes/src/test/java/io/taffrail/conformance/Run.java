@@ -38,12 +38,21 @@ final class Run {
         return library;
     }
 
+    /** Returns the nodes and their faults. Fails unless the case runs alone. */
     Stage stage() {
+        if (!round.isAlone()) {
+            throw new IllegalStateException(
+                    round.name() + " could disturb other cases: mark it @Case(alone = true)");
+        }
         return round.stage();
     }
 
+    String addressOf(int node) {
+        return round.stage().cluster().node(node).api().toString();
+    }
+
     Judge judge() {
-        return stage().judge();
+        return round.stage().judge();
     }
 
     void together(Round.Action action) {
@@ -60,11 +69,11 @@ final class Run {
     Client beginAtLeader(Object... options) throws Exception {
         judge().create(name(), 1);
         int leader = judge().describe(name()).getPartitions(0).getLeaderId();
-        return connectTo(stage().cluster().node(leader).api().toString(), options);
+        return connectTo(addressOf(leader), options);
     }
 
     Client connect(Object... options) {
-        return connectTo(stage().cluster().bootstrap(), options);
+        return connectTo(round.stage().cluster().bootstrap(), options);
     }
 
     Client connectTo(String bootstrap, Object... options) {

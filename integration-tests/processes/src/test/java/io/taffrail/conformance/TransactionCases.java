@@ -175,7 +175,7 @@ record TransactionCases(Run run) {
     }
 
     /** The broker commits the markers in the input by itself, which must abort no transaction. */
-    @Case
+    @Case(alone = true)
     void anInputWithMarkersIsTransformedAcrossAReconnection() throws Exception {
         run.judge().create(output(), 1);
         Client client = run.begin(1);
@@ -217,7 +217,7 @@ record TransactionCases(Run run) {
         assertReadable(output(), 0, "last");
     }
 
-    @Case
+    @Case(alone = true)
     void aTransactionWhoseAnswerIsLostIsCommittedOnce() throws Exception {
         Client client = run.begin(1);
         Client.succeeded(transact(client, "w", "a"));
@@ -359,7 +359,7 @@ record TransactionCases(Run run) {
         assertReadable(output(), 0, "a", "hold", "b");
     }
 
-    @Case
+    @Case(alone = true)
     void closingAClientClosesItsWriters() throws Exception {
         Client client = run.begin(1);
         Client.succeeded(transact(client, "w", "a"));
