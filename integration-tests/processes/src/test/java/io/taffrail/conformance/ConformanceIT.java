@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.node.Taffrail;
+import io.taffrail.node.polyglot.PythonExamples;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
@@ -275,6 +277,19 @@ class ConformanceIT {
             Readme.runTest(toolchain, project(toolchain));
         } finally {
             stage.clear();
+        }
+    }
+
+    @Order(Integer.MAX_VALUE) // it leaves a node down
+    @Timeout(300)
+    @Test
+    void pythonExamplesStoreAndReadEachLineOnceWhileLeadersRestart(@TempDir Path output)
+            throws Exception {
+        new Taffrail(output, stage.cluster().node(0).api())
+                .runHere("cluster", "health", "--wait", "90s")
+                .requireDone();
+        try (PythonExamples examples = new PythonExamples(output)) {
+            examples.runWhileLeadersRestart(stage.cluster());
         }
     }
 }

@@ -89,7 +89,7 @@ class StubMemberIT {
     private void startMember(ClusterProcesses cluster, TaffrailClient client) throws Exception {
         TaffrailClient.await(
                 client.admin().createTopic(NewTopic.named(TOPIC).withPartitionCount(PARTITIONS)));
-        Path program = PythonExamplesIT.EXAMPLES.resolve("group_consumer.py");
+        Path program = PythonExamples.EXAMPLES.resolve("group_consumer.py");
         member =
                 Optional.of(
                         Python.program(program, "ipv4:" + cluster.bootstrap(), TOPIC, GROUP)

@@ -8,7 +8,6 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.cluster.ClusterNode;
-import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
@@ -28,42 +27,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the examples of the Python package, unchanged. */
-@Timeout(300)
-@Tag("clients")
-class PythonExamplesIT {
+/** Runner of the examples of the Python package, unchanged. For one thread. */
+public final class PythonExamples implements AutoCloseable {
     static final Path EXAMPLES =
             Path.of("../..", "clients", "python", "examples").toAbsolutePath().normalize();
     private static final String TOPIC = "copied";
     private static final int BETWEEN_RESTARTS = 50;
 
     private final List<Process> processes = new ArrayList<>();
-    @TempDir private Path folder;
+    private final Path folder;
 
-    @BeforeAll
-    static void install() throws IOException {
-        var unused = Python.ready();
+    /** Creates a runner that writes the output of the examples into this folder. */
+    public PythonExamples(Path folder) {
+        this.folder = folder;
     }
 
-    @AfterEach
-    void endProcesses() {
+    @Override
+    public void close() {
         processes.forEach(Process::destroyForcibly);
     }
 
-    /** Stops a leader, then kills the next one, which also coordinates the groups. */
-    @Test
-    void storeAndReadEachLineOnceWhileLeadersRestart() throws Exception {
-        try (ClusterProcesses cluster =
-                        ClusterProcesses.start(
-                                folder.resolve("cluster"), ClusterOptions.combined(3));
-                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
+    /**
+     * Stops a leader, then kills the next one, which also coordinates the groups. That node stays
+     * down.
+     */
+    public void runWhileLeadersRestart(ClusterProcesses cluster) throws Exception {
+        Python.ready();
+        try (TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
             NewTopic topic = NewTopic.named(TOPIC).withAssignments(List.of(List.of(0, 1, 2)));
             TaffrailClient.await(client.admin().createTopic(topic));
             Path read = folder.resolve("read");
