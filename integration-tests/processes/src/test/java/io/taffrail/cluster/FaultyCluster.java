@@ -27,6 +27,7 @@ final class FaultyCluster implements AutoCloseable {
     private static final long DISK_BYTES = 400_000_000;
     private static final int FIRST_NEWCOMER = 10;
     private static final int FIRST_NEW_CONTROLLER = 10_000;
+    private static final Duration USUAL_INTERVAL = Duration.ofMillis(20);
 
     private final ClusterProcesses processes;
     private final Observer observer;
@@ -46,7 +47,14 @@ final class FaultyCluster implements AutoCloseable {
 
     /** Starts a cluster without relays, and with clients that send few records. */
     static FaultyCluster start(Path folder) throws IOException, InterruptedException {
-        return start(folder, options(), Duration.ofMillis(20));
+        return start(folder, options(), USUAL_INTERVAL);
+    }
+
+    /** Does the same with relays, where the system supports them. */
+    static FaultyCluster startWithRelays(Path folder) throws IOException, InterruptedException {
+        return ClusterProcesses.canRelay()
+                ? start(folder, options().withRelays(), USUAL_INTERVAL)
+                : start(folder);
     }
 
     /** Starts a cluster with relays, and with clients that send many records. */

@@ -259,7 +259,7 @@ interface MoveTests {
     }
 
     @Test
-    @Order(FaultTests.LATE + 2) // last, because consumer groups have only two replicas afterwards
+    @Order(FaultTests.LATE + 3) // last, because consumer groups have only two replicas afterwards
     default void anOperatorMovesLeadersAndEmptiesARunningBroker() throws Exception {
         cluster().createTopic("orders", 0);
         operator().done("cluster", "elect", "--topic", "orders", "--partition", 0, "--leader", 1);

@@ -18,13 +18,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("processes")
-class SharedClusterIT implements FaultTests, ForwardingTests, GroupTests, MoveTests {
+class SharedClusterIT
+        implements FaultTests,
+                ForwardingTests,
+                GroupTests,
+                MoneyTransferTests,
+                MoveTests,
+                PlatformTests {
     @TempDir private static Path folder;
     private static FaultyCluster cluster;
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = FaultyCluster.start(folder);
+        cluster = FaultyCluster.startWithRelays(folder);
     }
 
     @AfterAll
@@ -36,8 +42,15 @@ class SharedClusterIT implements FaultTests, ForwardingTests, GroupTests, MoveTe
 
     @BeforeEach
     void prepare() throws Exception {
+        cluster.processes().links().heal();
+        for (ClusterNode node : cluster.processes().nodes()) {
+            node.resume();
+            if (!node.isAlive()) {
+                node.start();
+            }
+        }
         cluster.deleteTopics();
-        cluster.operator().awaitHealthy();
+        cluster.operator().done("cluster", "health", "--wait", "90s", "--brokers", 3);
     }
 
     @Override

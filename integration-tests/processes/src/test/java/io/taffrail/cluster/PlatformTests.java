@@ -2,6 +2,7 @@
 package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
@@ -12,7 +13,6 @@ import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.node.Taffrail;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,78 +20,54 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** What the Helm chart and clients outside of Kubernetes rely on, with three processes. */
-@Timeout(180)
-@Tag("processes")
-class PlatformWorkIT {
-    @TempDir private static Path folder;
-    private static ClusterProcesses cluster;
-    private static Taffrail taffrail;
+/** Tests what the Helm chart and clients outside of Kubernetes rely on. */
+interface PlatformTests {
+    FaultyCluster cluster();
 
-    @BeforeAll
-    static void start() throws IOException {
-        Assumptions.assumeTrue(ClusterProcesses.canRelay(), "the proxies need Linux");
-        cluster =
-                ClusterProcesses.start(
-                        folder.resolve("cluster"), ClusterOptions.combined(3).withRelays());
-        taffrail = new Taffrail(folder, cluster.node(0).api());
+    /** Returns a folder for temporary files. */
+    Path folder();
+
+    private ClusterNode node(int id) {
+        return cluster().processes().node(id);
     }
 
-    @AfterEach
-    void heal() throws IOException {
-        cluster.links().heal();
-        if (!cluster.node(2).isAlive()) {
-            cluster.node(2).start();
-        }
-        run("cluster health --wait 90s --brokers 3").requireDone();
+    private Links links() {
+        return cluster().processes().links();
     }
 
-    @AfterAll
-    static void stop() throws IOException {
-        if (cluster != null) {
-            cluster.close();
-        }
+    private Operator.Command run(String command, Object... more) {
+        return new Operator(node(0).api().toString())
+                .run(Operator.arguments(List.of(command.split(" ", -1)), more));
     }
 
-    private static Taffrail.Outcome run(String command) throws IOException {
-        return taffrail.runHere(command.split(" ", -1));
-    }
-
-    private static Taffrail.Outcome apply(String text, String... options) throws IOException {
-        List<String> words = new ArrayList<>(List.of(options));
-        words.addAll(
-                0,
-                List.of(
-                        "apply",
-                        Files.writeString(folder.resolve("wanted.yaml"), text).toString()));
-        return taffrail.runHere(words.toArray(String[]::new));
+    private Operator.Command apply(String text, Object... options) throws IOException {
+        Path file = Files.writeString(folder().resolve("wanted.yaml"), text);
+        return run("apply", Operator.arguments(List.of(file), options));
     }
 
     @Test
-    void theActiveControllerHandsOverBeforeItsBrokerDoes() throws Exception {
-        run("cluster transfer-controller 2").requireDone();
+    @Timeout(180)
+    @Order(FaultTests.LATE)
+    default void theActiveControllerHandsOverBeforeItsBrokerDoes() throws Exception {
+        run("cluster transfer-controller 1").requireDone();
         Deadline.await(
-                "node 2 is active",
-                () -> cluster.node(2).process().metric("taffrail_controller_active") == 1);
-        int logged = cluster.node(2).process().log().length();
+                "node 1 is active",
+                () -> node(1).process().metric("taffrail_controller_active") == 1);
+        int logged = node(1).process().log().length();
 
-        assertThat(cluster.node(2).terminate()).isZero();
+        assertThat(node(1).terminate()).isZero();
 
-        assertThat(cluster.node(2).process().log().substring(logged))
+        assertThat(node(1).process().log().substring(logged))
                 .containsSubsequence("transferring leadership to", "stopping: handing over");
     }
 
     @Test
-    void applyMakesTheDifferenceOnceAndDeletesNothing() throws Exception {
+    @Timeout(180)
+    default void applyMakesTheDifferenceOnceAndDeletesNothing() throws Exception {
         run("topic create old --partitions 1 --replication-factor 1 --config segment.ms=5h")
                 .requireDone();
         run("acl add cert:earlier read topic:old").requireDone();
@@ -128,7 +104,8 @@ class PlatformWorkIT {
     }
 
     @Test
-    void applyChangesNothingIfALaterLineIsWrong() throws Exception {
+    @Timeout(180)
+    default void applyChangesNothingIfALaterLineIsWrong() throws Exception {
         run("topic create fixed --partitions 2").requireDone();
 
         refuses(2, "none can be removed", "fixed: {partitions: 1}");
@@ -146,15 +123,17 @@ class PlatformWorkIT {
         assertThat(run("topic list").out()).doesNotContain("first");
     }
 
-    private static void refuses(int exitCode, String cause, String topic) throws IOException {
-        Taffrail.Outcome outcome = apply("topics:\n  first:\n  " + topic);
+    private void refuses(int exitCode, String cause, String topic) throws IOException {
+        Operator.Command outcome = apply("topics:\n  first:\n  " + topic);
         assertThat(outcome.err()).contains("wanted.yaml, line 3: ", cause, "Nothing was changed");
         assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(exitCode);
         assertThat(outcome.out()).isEmpty();
     }
 
     @Test
-    void checkRefusesARestartBesideANodeThatIsDown() throws Exception {
+    @Timeout(180)
+    @Order(FaultTests.LATE)
+    default void checkRefusesARestartBesideANodeThatIsDown() throws Exception {
         run("topic create checked --partitions 2").requireDone();
         assertThat(run("cluster check --restart --nodes 3 --controllers 3").requireDone().out())
                 .startsWith("safe\n");
@@ -163,24 +142,26 @@ class PlatformWorkIT {
         assertThat(run("cluster health --wait 1s --brokers 4").out())
                 .contains("only 3 of 4 brokers");
 
-        assertThat(cluster.node(2).terminate()).isZero();
+        assertThat(node(2).terminate()).isZero();
 
         Deadline.await(
                 "the restart is refused",
                 () -> run("cluster check --restart").out().contains("these are down: [2]"));
-        Taffrail.Outcome refused = run("cluster check --restart -o json");
+        Operator.Command refused = run("cluster check --restart -o json");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.out())
                 .contains("\"safe\":false", "replicas on brokers [2] are not in sync");
     }
 
     @Test
-    void aClientGoesAroundALeaderThatItCannotConnectToAndReturns() throws Exception {
-        cluster.links().cutBoth(Links.CLIENTS, 1);
+    @Timeout(180)
+    default void aClientGoesAroundALeaderThatItCannotConnectToAndReturns() throws Exception {
+        assumeTrue(ClusterProcesses.canRelay(), "the proxies need Linux");
+        links().cutBoth(Links.CLIENTS, 1);
         // Shorter than the 6 s after which a producer leaves any broker that does not answer.
         ProducerSettings hurried =
                 ProducerSettings.defaults().withDeliveryTimeout(Duration.ofSeconds(5));
-        try (TaffrailClient client = TaffrailClient.connect(cluster.node(0).api().toString());
+        try (TaffrailClient client = TaffrailClient.connect(node(0).api().toString());
                 Producer producer = client.newProducer(hurried);
                 Consumer consumer = client.newConsumer()) {
             TaffrailClient.await(
@@ -192,16 +173,16 @@ class PlatformWorkIT {
             List<ConsumerRecord> read = new ArrayList<>();
             sendAndRead(producer, consumer, read);
 
-            cluster.links().heal();
-            cluster.links().delay(1, Links.CLIENTS, Duration.ofMillis(1)); // counts what passes
+            links().heal();
+            links().delay(1, Links.CLIENTS, Duration.ofMillis(1)); // counts what passes
             Deadline.await(
                     "the leader itself sends ten answers and ten records",
                     () -> {
-                        long before = cluster.links().hindered(1, Links.CLIENTS);
+                        long before = links().hindered(1, Links.CLIENTS);
                         for (int i = 0; i < 10; i++) {
                             sendAndRead(producer, consumer, read);
                         }
-                        return cluster.links().hindered(1, Links.CLIENTS) - before >= 20;
+                        return links().hindered(1, Links.CLIENTS) - before >= 20;
                     });
         }
     }

@@ -22,7 +22,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,20 +29,16 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Workers move money in transactions, while they and the brokers are killed and paused. */
-@Tag("processes")
-class MoneyTransferIT {
+/**
+ * Workers that move money in transactions, while they and the brokers are killed and paused. For
+ * one thread.
+ */
+final class MoneyTransfers implements AutoCloseable {
     private static final int WORKERS = 2;
     private static final Duration POLL = Duration.ofMillis(50);
 
-    private enum Harm {
+    enum Harm {
         KILL_WORKER,
         KILL_COORDINATOR,
         KILL_LEADER,
@@ -52,22 +47,23 @@ class MoneyTransferIT {
         PAUSE_LEADER
     }
 
-    @TempDir private Path folder;
+    private final ClusterProcesses cluster;
+    private final TaffrailClient client;
+    private final Path folder;
     private final List<Process> workers = new ArrayList<>();
     private final ScheduledExecutorService feeder = Executors.newSingleThreadScheduledExecutor();
     private final List<CompletableFuture<RecordMetadata>> transfers = new CopyOnWriteArrayList<>();
     private final Ledger ledger = new Ledger();
     private int endedPartitions;
-    private ClusterProcesses cluster;
-    private TaffrailClient client;
     private Consumer reader;
 
-    @BeforeEach
-    void start() throws Exception {
-        cluster =
-                ClusterProcesses.start(
-                        folder, ClusterOptions.combined(3).with("disk.reserve.bytes=0"));
-        client = TaffrailClient.connect(cluster.bootstrap());
+    MoneyTransfers(ClusterProcesses cluster, TaffrailClient client, Path folder) {
+        this.cluster = cluster;
+        this.client = client;
+        this.folder = folder;
+    }
+
+    private void start() throws IOException {
         reader = client.newConsumer();
         for (String topic : List.of(MoneyWorker.TRANSFERS, MoneyWorker.POSTINGS)) {
             TaffrailClient.await(
@@ -85,17 +81,10 @@ class MoneyTransferIT {
         }
     }
 
-    @AfterEach
-    void stop() throws Exception {
+    @Override
+    public void close() {
         feeder.shutdownNow();
-        for (Process worker : workers) {
-            worker.destroyForcibly().waitFor();
-        }
-        try {
-            client.close();
-        } finally {
-            cluster.close();
-        }
+        workers.forEach(worker -> worker.destroyForcibly().onExit().join());
     }
 
     private Process startWorker() throws IOException {
@@ -114,20 +103,9 @@ class MoneyTransferIT {
                 .start();
     }
 
-    @Test
-    @Timeout(400)
-    void everyTransferIsPostedOnce() throws Exception {
-        run(List.of(Harm.KILL_WORKER, Harm.KILL_COORDINATOR));
-    }
-
-    @Test
-    @Tag("soak")
-    @Timeout(3_600)
-    void everyTransferIsPostedOnceAfterManyFaults() throws Exception {
-        run(Collections.nCopies(9, List.of(Harm.values())).stream().flatMap(List::stream).toList());
-    }
-
-    private void run(List<Harm> harms) throws Exception {
+    /** Inflicts one harm after the other, and checks that every transfer is posted once. */
+    void run(List<Harm> harms) throws Exception {
+        start();
         Producer producer = client.newProducer();
         var unused =
                 feeder.scheduleWithFixedDelay(
