@@ -3,14 +3,12 @@ package io.taffrail.gateway;
 
 import static io.taffrail.gateway.Requests.LATEST;
 import static io.taffrail.gateway.Requests.batch;
-import static io.taffrail.gateway.Requests.createTopics;
 import static io.taffrail.gateway.Requests.done;
 import static io.taffrail.gateway.Requests.error;
 import static io.taffrail.gateway.Requests.fetch;
 import static io.taffrail.gateway.Requests.offset;
 import static io.taffrail.gateway.Requests.produce;
 import static io.taffrail.gateway.Requests.record;
-import static io.taffrail.gateway.Requests.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -45,9 +43,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -56,10 +59,14 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("faults")
 @Timeout(900)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class GatewayFaultsIT {
     private static final String TOPIC = "verified";
+    private static final String UNCONFIRMED = "unconfirmed";
     private static final int PARTITIONS = 4;
     private static final ObjectMapper JSON = new ObjectMapper();
+
+    private static ClusterProcesses cluster;
 
     @TempDir private Path folder;
 
@@ -67,6 +74,18 @@ class GatewayFaultsIT {
     private final String bootstrap = addresses.get(0) + "," + addresses.get(1);
     private final Map<Integer, GatewayProcess> gateways = new HashMap<>();
     private final List<Process> tools = new ArrayList<>();
+
+    @BeforeAll
+    static void startCluster(@TempDir Path nodes) throws IOException {
+        cluster = ClusterProcesses.start(nodes, ClusterOptions.combined(3));
+    }
+
+    @AfterAll
+    static void stopCluster() throws IOException {
+        if (cluster != null) {
+            cluster.close();
+        }
+    }
 
     @AfterEach
     void stop() {
@@ -110,8 +129,8 @@ class GatewayFaultsIT {
      * Changes a bit at the gateways' broker, in a batch that is large enough to be sent from its
      * file.
      */
-    private static void assertThatDamageIsRepaired(
-            ClusterProcesses cluster, KafkaClients clients, Admin admin) throws Exception {
+    private static void assertThatDamageIsRepaired(KafkaClients clients, Admin admin)
+            throws Exception {
         String value = "pay 100 EUR".repeat(10_000);
         admin.createTopics(List.of(new NewTopic("pay", 1, (short) 3))).all().get();
         try (var producer = clients.producer();
@@ -140,56 +159,50 @@ class GatewayFaultsIT {
 
     /** With a high watermark at its own offset, {@code kcat -e} would end and report success. */
     @Test
+    @Order(Integer.MAX_VALUE) // it leaves two nodes down
     void anUnconfirmedLeaderServesRecordsButNoEnd() throws Exception {
         HostPort address = addresses.get(0);
-        try (ClusterProcesses cluster = ClusterProcesses.start(folder, ClusterOptions.combined(3));
-                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
-            HostPort last = cluster.node(0).api();
-            gateways.put(
-                    0,
-                    GatewayProcess.startAt(
-                            address, new Taffrail(folder, last), "--bootstrap", last));
-            int partition;
-            try (Wire wire = new Wire(address)) {
-                done(wire.call(ApiKeys.CREATE_TOPICS, 7, createTopics(topic(TOPIC, 3, 3))));
-                partition =
-                        client.admin().describeTopic(TOPIC).get().partitions().stream()
-                                .map(each -> each.leaderId().orElseThrow())
-                                .toList()
-                                .indexOf(0);
-                done(
-                        wire.call(
-                                ApiKeys.PRODUCE,
-                                9,
-                                produce(TOPIC, partition, -1, batch(record("k", "v")))));
-                JsonNode atEnd =
-                        done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000)));
-                assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(1);
-            }
-            cluster.node(1).kill();
-            cluster.node(2).kill();
+        HostPort last = cluster.node(0).api();
+        Taffrail taffrail = new Taffrail(folder, last);
+        taffrail.runHere("cluster", "health", "--wait", "90s").requireDone();
+        try (TaffrailClient client = TaffrailClient.connect(last.toString())) {
+            TaffrailClient.await(
+                    client.admin()
+                            .createTopic(
+                                    io.taffrail.client.admin.NewTopic.named(UNCONFIRMED)
+                                            .withAssignments(List.of(List.of(0, 1, 2)))));
+        }
+        gateways.put(0, GatewayProcess.startAt(address, taffrail, "--bootstrap", last));
+        try (Wire wire = new Wire(address)) {
+            done(
+                    wire.call(
+                            ApiKeys.PRODUCE,
+                            9,
+                            produce(UNCONFIRMED, 0, -1, batch(record("k", "v")))));
+            JsonNode atEnd = done(wire.call(ApiKeys.FETCH, 11, fetch(UNCONFIRMED, 0, 1, 1000)));
+            assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(1);
+        }
+        cluster.node(1).kill();
+        cluster.node(2).kill();
 
-            try (Wire wire = new Wire(address)) {
-                Deadline.await(
-                        "the last controller's proof of a majority has expired",
-                        () -> offset(wire, TOPIC, partition, LATEST) < 0);
-                JsonNode records =
-                        done(wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 0, 1000)));
-                assertThat(records.findValuesAsText("value")).containsExactly("v");
-                // The leader gives up after 2 s: first between two requests, then while they go on.
-                awaitRefusalWithoutEnd(wire, partition, /* pauseMs= */ 3_000);
-                awaitRefusalWithoutEnd(wire, partition, /* pauseMs= */ 0);
-            }
+        try (Wire wire = new Wire(address)) {
+            Deadline.await(
+                    "the last controller's proof of a majority has expired",
+                    () -> offset(wire, UNCONFIRMED, 0, LATEST) < 0);
+            JsonNode records = done(wire.call(ApiKeys.FETCH, 11, fetch(UNCONFIRMED, 0, 0, 1000)));
+            assertThat(records.findValuesAsText("value")).containsExactly("v");
+            // The leader gives up after 2 s: first between two requests, then while they go on.
+            awaitRefusalWithoutEnd(wire, /* pauseMs= */ 3_000);
+            awaitRefusalWithoutEnd(wire, /* pauseMs= */ 0);
         }
     }
 
-    private static void awaitRefusalWithoutEnd(Wire wire, int partition, long pauseMs)
-            throws Exception {
+    private static void awaitRefusalWithoutEnd(Wire wire, long pauseMs) throws Exception {
         Deadline.await(
                 "the gateway answers NOT_LEADER_OR_FOLLOWER",
                 () -> {
                     Thread.sleep(pauseMs);
-                    JsonNode atEnd = wire.call(ApiKeys.FETCH, 11, fetch(TOPIC, partition, 1, 1000));
+                    JsonNode atEnd = wire.call(ApiKeys.FETCH, 11, fetch(UNCONFIRMED, 0, 1, 1000));
                     assertThat(atEnd.findValue("high_watermark").asLong()).isEqualTo(-1);
                     assertThat(atEnd.findValue("last_stable_offset").asLong()).isEqualTo(-1);
                     return error(atEnd) == Errors.NOT_LEADER_OR_FOLLOWER;
@@ -200,15 +213,14 @@ class GatewayFaultsIT {
     void nothingIsLostRepeatedOrReordered() throws Exception {
         KafkaJars kafka = KafkaJars.fetch(folder.resolve("jars"), "kafka-tools");
         KafkaClients clients = new KafkaClients(Map.of("bootstrap.servers", bootstrap));
-        try (ClusterProcesses cluster = ClusterProcesses.start(folder, ClusterOptions.combined(3));
-                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
+        try (TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
                 Admin admin = clients.admin()) {
             Taffrail taffrail = new Taffrail(folder, cluster.node(0).api());
             Object[] options = {"--bootstrap", cluster.bootstrap(), "--gateways", bootstrap};
             for (int id = 0; id < 2; id++) {
                 gateways.put(id, GatewayProcess.startAt(addresses.get(id), taffrail, options));
             }
-            assertThatDamageIsRepaired(cluster, clients, admin);
+            assertThatDamageIsRepaired(clients, admin);
             assertThatFewReplicasAreReported(admin);
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3))).all().get();
             Path retrying =
