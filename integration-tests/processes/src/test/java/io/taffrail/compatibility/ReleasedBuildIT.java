@@ -234,9 +234,17 @@ class ReleasedBuildIT {
             log.append("held back");
 
             readers.start(release.hasGroupsAndRules());
-            readers.requireAtEnd(2, "plain", "committed");
+            // From 1.0.0 on, a read to the end waits for open transactions.
+            if (release.compareTo(Release.FOURTH) >= 0) {
+                readers.startUntilEnd();
+                readers.requireWaiting(2, "plain", "committed");
+                log.commit(open);
+                readers.requireEnded("plain", "committed", "open", "held back");
+            } else {
+                readers.requireAtEnd(2, "plain", "committed");
+                log.commit(open);
+            }
 
-            log.commit(open);
             log.abort(log.begin("aborted at the end"));
             log.settle();
             readers.requireAtEnd(0, "plain", "committed", "open", "held back");

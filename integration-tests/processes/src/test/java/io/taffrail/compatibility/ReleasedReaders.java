@@ -22,6 +22,8 @@ import java.util.Map;
 
 /** Commands of a released build that keep reading the topic "t": alone, and in the group "g". */
 final class ReleasedReaders implements AutoCloseable {
+    private static final String UNTIL_END = "until-end";
+
     private final ReleasedBuild released;
     private final HostPort api;
     private final Path folder;
@@ -63,8 +65,28 @@ final class ReleasedReaders implements AutoCloseable {
                         .start());
     }
 
+    /** Starts a further reader, which stops at the present end of the topic. */
+    void startUntilEnd() throws IOException {
+        start(UNTIL_END, "--until-end");
+    }
+
+    /** Checks that the reader of {@link #startUntilEnd} ends with exactly the values. */
+    void requireEnded(String... values) throws Exception {
+        Path output = folder.resolve(UNTIL_END);
+        Deadline.await("the read to the end has ended", () -> !byOutput.get(output).isAlive());
+        assertThat(byOutput.remove(output).exitValue()).isZero();
+        assertThat(Files.readAllLines(output)).containsExactly(values);
+    }
+
     /** Checks that these readers and a new one get exactly the values, and the group's lag. */
     void requireAtEnd(long lag, String... values) throws Exception {
+        requireWaiting(lag, values);
+        assertThat(run("consume", "t", "--until-end").lines()).containsExactly(values);
+        requireOnly(values);
+    }
+
+    /** Checks that these readers get exactly the values and wait for more, and the group's lag. */
+    void requireWaiting(long lag, String... values) throws Exception {
         for (Path output : byOutput.keySet()) {
             Deadline.await(
                     output + " has all values",
@@ -76,7 +98,10 @@ final class ReleasedReaders implements AutoCloseable {
             assertThat(run("group", "describe", "g"))
                     .containsPattern("(?m)^t +0 +\\d+ +" + lag + " ");
         }
-        assertThat(run("consume", "t", "--until-end").lines()).containsExactly(values);
+        requireOnly(values);
+    }
+
+    private void requireOnly(String... values) throws IOException {
         for (Path output : byOutput.keySet()) {
             assertThat(Files.readAllLines(output)).as("%s", output).containsExactly(values);
         }
