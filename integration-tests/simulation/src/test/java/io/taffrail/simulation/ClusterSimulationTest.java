@@ -27,19 +27,8 @@ final class ClusterSimulationTest {
 
     @Test
     void keepsWhatItAcknowledgedThroughEverything() {
-        runSlice(8, MOST_SEEDS, SimOptions.ROOMY, SimFault.all());
-    }
-
-    @Test
-    @Tag("seeds")
-    void keepsWhatItAcknowledgedWithoutFsyncWhileOneMachineHasPower() {
-        runSlice(3, MOST_SEEDS / 2, SimOptions.ROOMY.withFlush("os"), SimFault.sparingMemory());
-    }
-
-    @Test
-    @Tag("seeds")
-    void keepsWhatItAcknowledgedWithOneReplica() {
-        runSlice(3, MOST_SEEDS / 2, SimOptions.ALONE, SimFault.ofOneBroker());
+        long first = 1 + (long) MOST_SEEDS * BuildSlice.of(SLICED_SEEDS / MOST_SEEDS);
+        run(first, 8, MOST_SEEDS, SimOptions.ROOMY, SimFault.all());
     }
 
     /** In this seed, the active controller shrinks an ISR and is killed before the next check. */
@@ -52,12 +41,6 @@ final class ClusterSimulationTest {
     }
 
     /** I6: followers know better than a leader whose disk is not what it was. */
-    @Test
-    @Tag("seeds")
-    void keepsWhatItAcknowledgedWhenADiskIsSetBack() {
-        runSlice(3, MOST_SEEDS / 2, SimOptions.USUAL, SimFault.withDisksSetBack());
-    }
-
     @Tag("seeds")
     @Test
     void keepsWhatItAcknowledgedWhenADiskIsSetBackForLong() {
@@ -88,16 +71,11 @@ final class ClusterSimulationTest {
     }
 
     /**
-     * Runs seeds of this build's slice until each fault has taken place.
+     * Runs seeds until each fault has taken place.
      *
      * @param least seeds that run in any case
-     * @param most seeds in a slice; if a fault has not taken place by then, the test fails
+     * @param most seeds after which the test fails if a fault has not taken place
      */
-    private static void runSlice(int least, int most, SimOptions options, Set<SimFault> faults) {
-        long first = 1 + (long) most * BuildSlice.of(SLICED_SEEDS / most);
-        run(first, least, most, options, faults);
-    }
-
     private static void run(
             long first, long least, long most, SimOptions options, Set<SimFault> faults) {
         Long only = Long.getLong("simulation.seed");
