@@ -3,11 +3,11 @@ package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.logstore.PartitionLog;
 import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumMap;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +24,7 @@ final class ClusterSimulationTest {
     private static final int MOST_SEEDS = Integer.getInteger("simulation.seeds", 100);
     private static final int SLICED_SEEDS = 5_000;
     private static final int ENOUGH_FAILURES = 20;
+    private static final SimOptions ONE_CONTROLLER = new SimOptions(1, 3, 2, 3, 2, "commit");
 
     @Test
     void keepsWhatItAcknowledgedThroughEverything() {
@@ -31,13 +32,39 @@ final class ClusterSimulationTest {
         run(first, 8, MOST_SEEDS, SimOptions.ROOMY, SimFault.all());
     }
 
-    /** In this seed, the active controller shrinks an ISR and is killed before the next check. */
+    /**
+     * The only controller shrinks an ISR, and is killed before the next check. The leader has
+     * already committed more than the former member has.
+     */
     @Test
     void checksWithTheLastDecisionOfAKilledController() {
-        Set<SimFault> faults =
-                EnumSet.of(SimFault.KILL, SimFault.ISOLATION, SimFault.PAIR_CUT, SimFault.DELAY);
+        SimCluster cluster = new SimCluster(1 + BuildSlice.of(SLICED_SEEDS), ONE_CONTROLLER);
         requireNoneWrong(
-                wrong(SimRun.of(2, SimOptions.USUAL, PlantedBug.NONE, faults, FAULTS_LAST)));
+                wrong(
+                        SimRun.of(
+                                cluster,
+                                Disturbance.scripted(ClusterSimulationTest::killAfterAShrink))));
+    }
+
+    private static void killAfterAShrink(SimScript script) {
+        script.warmUp();
+        SimCluster cluster = script.cluster();
+
+        SimBroker follower = script.followers().get(0);
+        PartitionLog behind = follower.log(script.partition()).orElseThrow();
+        script.pauseBehind(List.of(follower));
+        script.pass(500);
+
+        assertThat(script.isInIsr(follower))
+                .describedAs("%s in the ISR at the last check", follower)
+                .isTrue();
+        script.awaitExactly(
+                "the leader commits without " + follower,
+                () -> cluster.committedEnd(0) > behind.durableEndOffset());
+        cluster.controllers().forEach(SimNode::kill);
+
+        script.pass(100);
+        assertThat(script.partition().isr()).doesNotContain(follower.id());
     }
 
     /** I6: followers know better than a leader whose disk is not what it was. */

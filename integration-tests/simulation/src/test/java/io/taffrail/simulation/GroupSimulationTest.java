@@ -6,12 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.taffrail.broker.group.GroupBug;
 import io.taffrail.testseed.BuildSlice;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,7 +25,6 @@ final class GroupSimulationTest {
     private static final Set<SimFault> OF_GROUPS = SimFault.ofGroupsAnd(Set.of());
     private static final Set<SimFault> ALL = SimFault.ofGroupsAnd(SimFault.all());
     private static final int SEEDS = 50;
-    private static final int SEEDS_FOR_BUGS = 300;
 
     private static SimRun run(long seed, SimOptions options, GroupBug bug, Set<SimFault> faults) {
         return SimRun.of(seed, options.withGroup(bug), PlantedBug.NONE, faults, FAULTS_LAST);
@@ -88,24 +85,65 @@ final class GroupSimulationTest {
         assertAll(LongRun.seeds(2).mapToObj(seed -> () -> progresses(seed)));
     }
 
-    @Tag("also-soak")
     @Tag("seeds")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void eachPlantedBugIsFound(GroupBug bug) throws IOException {
-        SimRun without = run(seedThatFinds(bug), SimOptions.USUAL, GroupBug.NONE, faults(bug));
+    void eachPlantedBugIsFound(GroupBug bug) {
+        long found =
+                SeedSearch.require(
+                        bug,
+                        SeedSearch.CLUSTER_SEEDS,
+                        seed -> runNarrow(seed, bug, bug).found(finding(bug)));
+        SimRun without = runNarrow(found, GroupBug.NONE, bug);
         assertThat(without.wrong()).describedAs(without::report).isEmpty();
     }
 
-    private static long seedThatFinds(GroupBug bug) throws IOException {
-        return KnownSeeds.ofThisBuild()
-                .require(
-                        bug,
-                        LongStream.rangeClosed(1, SEEDS_FOR_BUGS),
-                        seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight());
+    @Tag("soak")
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void eachPlantedBugIsFoundAmongRandomFaults(GroupBug bug) {
+        SeedSearch.requireInSoak(
+                bug, seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight());
     }
 
-    /** Returns the faults among which a bug is looked for. Others would only make it rare. */
+    static SimRun runNarrow(long seed, GroupBug bug, GroupBug lookedFor) {
+        return SimRun.of(new SimCluster(seed, SimOptions.USUAL.withGroup(bug)), narrow(lookedFor));
+    }
+
+    /** Returns faults with which most runs find the bug. */
+    private static Disturbance narrow(GroupBug bug) {
+        return switch (bug) {
+            case RELEASE_WITHOUT_GRANT -> Disturbance.scripted(BugScripts::leaveDuringResets);
+            case REASSIGNED_BEFORE_RELEASED -> Disturbance.scripted(BugScripts::joinDuringStalls);
+            case NAME_IS_PROOF -> Disturbance.scripted(BugScripts::startTwinsDuringFailovers);
+            case COMMITS_MOVE_BACK -> random(SimFault.MEMBER_JOINS, SimFault.JITTER);
+            case COMMITS_NOT_FENCED ->
+                    random(SimFault.MEMBER_JOINS, SimFault.JITTER, SimFault.GROUP_RESET);
+            case NEW_PROCESS_KEEPS_GRANTS, LISTS_NOT_COMPARED ->
+                    random(SimFault.MEMBER_JOINS, SimFault.MEMBER_KILLED);
+            default -> Disturbance.random(faults(bug), FAULTS_LAST);
+        };
+    }
+
+    /** Returns a part of the anomaly that the bug must cause, or "" if any will do. */
+    private static String finding(GroupBug bug) {
+        return switch (bug) {
+            case RELEASE_WITHOUT_GRANT, COMMITS_NOT_FENCED -> "was skipped";
+            case COMMITS_MOVE_BACK -> "went back";
+            case REASSIGNED_BEFORE_RELEASED, NAME_IS_PROOF, NEW_PROCESS_KEEPS_GRANTS ->
+                    " processes ";
+            case LISTS_NOT_COMPARED -> "does not settle";
+            default -> "";
+        };
+    }
+
+    private static Disturbance random(SimFault... faults) {
+        return Disturbance.random(Set.of(faults), FAULTS_LAST);
+    }
+
+    /**
+     * Returns the random faults among which a bug is looked for. Others would only make it rare.
+     */
     private static Set<SimFault> faults(GroupBug bug) {
         return switch (bug) {
             case REASSIGNED_BEFORE_RELEASED ->

@@ -153,7 +153,14 @@ public enum PlantedBug {
             case DUPLICATE_ANSWERED_EARLY ->
                     wrong.stream().anyMatch(each -> each.contains("I4") || each.contains("lost"));
             case COMMITTED_RECORDS_TRUNCATED ->
-                    wrong.stream().anyMatch(each -> each.contains("lost"));
+                    wrong.stream()
+                            .anyMatch(
+                                    each ->
+                                            each.contains("lost")
+                                                    || each.contains("was truncated"));
+            case STRAYS_OF_AN_OLD_IMAGE_DELETED -> // an old image also repeats a leader epoch (I1)
+                    wrong.stream()
+                            .anyMatch(each -> each.contains("healing") || each.contains("lost"));
             case FOLLOWER_SERVES_UNCOMMITTED ->
                     wrong.stream().anyMatch(each -> each.contains("I4"));
             case READ_ENDS_AT_THE_FOLLOWERS_END ->

@@ -40,6 +40,7 @@ public final class SimCluster {
 
     private final long seed;
     private final SimOptions options;
+    private final PlantedBug bug;
     private final SimWorld world;
     private final List<SimController> controllers = new ArrayList<>();
     private final List<SimBroker> brokers = new ArrayList<>();
@@ -66,6 +67,7 @@ public final class SimCluster {
     public SimCluster(long seed, SimOptions options, PlantedBug bug) {
         this.seed = seed;
         this.options = options;
+        this.bug = bug;
         this.world = new SimWorld(seed);
         this.invariants = new SimInvariants(world);
         this.group = options.group().map(groupBug -> new SimGroup(this, groupBug));
@@ -164,7 +166,7 @@ public final class SimCluster {
                 failure -> world.scheduler().after(Duration.ofMillis(500), this::createTopic));
     }
 
-    private void require(String what, BooleanSupplier condition) {
+    void require(String what, BooleanSupplier condition) {
         if (!runUntil(condition, START_AT_MOST)) {
             throw new IllegalStateException("not within " + START_AT_MOST + ": " + what);
         }
@@ -321,6 +323,10 @@ public final class SimCluster {
 
     public SimOptions options() {
         return options;
+    }
+
+    PlantedBug bug() {
+        return bug;
     }
 
     public SimWorld world() {

@@ -30,17 +30,20 @@ record SimRun(
 
     static SimRun of(
             long seed, SimOptions options, PlantedBug bug, Set<SimFault> faults, Duration time) {
-        SimCluster cluster = new SimCluster(seed, options, bug);
+        return of(new SimCluster(seed, options, bug), Disturbance.random(faults, time));
+    }
+
+    static SimRun of(SimCluster cluster, Disturbance disturbance) {
         List<String> wrong = new ArrayList<>();
         Map<SimFault, Integer> done = Map.of();
         try (LoggedBugs bugs = new LoggedBugs()) {
             boolean settled = false;
             try {
                 cluster.start();
-                done = cluster.disturb(faults, time, () -> isConvicted(bug, cluster)).done();
-                if (!isConvicted(bug, cluster)) {
+                done = disturbance.run(cluster, () -> isConvicted(cluster));
+                if (!isConvicted(cluster)) {
                     settled = true;
-                    cluster.healAndSettle(() -> isConvicted(bug, cluster));
+                    cluster.healAndSettle(() -> isConvicted(cluster));
                 }
             } catch (RuntimeException e) {
                 StringWriter where = new StringWriter();
@@ -48,14 +51,14 @@ record SimRun(
                 wrong.add("the run itself failed: " + where);
             }
             wrong.addAll(cluster.anomalies());
-            if (settled && !isConvicted(bug, cluster)) {
+            if (settled && !isConvicted(cluster)) {
                 wrong.addAll(cluster.clients().history().lost());
             }
             wrong.addAll(bugs.bugs());
         }
         cluster.world().note("after " + cluster.world().scheduler().events() + " events");
         return new SimRun(
-                seed,
+                cluster.seed(),
                 done,
                 cluster.world().network().lateArrivals(),
                 cluster.clients().history().acknowledgedCount(),
@@ -64,15 +67,19 @@ record SimRun(
     }
 
     /** Returns whether a planted bug has been found, so that the run can end early. */
-    private static boolean isConvicted(PlantedBug bug, SimCluster cluster) {
-        boolean isPlanted =
-                bug != PlantedBug.NONE
-                        || cluster.options().group().orElse(GroupBug.NONE) != GroupBug.NONE;
-        return isPlanted && bug.isConvictedBy(cluster.anomalies());
+    private static boolean isConvicted(SimCluster cluster) {
+        GroupBug ofGroup = cluster.options().group().orElse(GroupBug.NONE);
+        return (cluster.bug() != PlantedBug.NONE || ofGroup != GroupBug.NONE)
+                && cluster.bug().isConvictedBy(cluster.anomalies());
     }
 
     boolean isRight() {
         return wrong.isEmpty();
+    }
+
+    /** Returns whether an anomaly contains this text. */
+    boolean found(String finding) {
+        return wrong.stream().anyMatch(each -> each.contains(finding));
     }
 
     /** Returns the end of the trace with the anomalies. The seed repeats the run exactly. */

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -18,18 +17,18 @@ import java.util.function.BooleanSupplier;
  * @param effects how often each part of tiered storage was reached
  */
 record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
-    private static final Duration HALF = Duration.ofMillis(7_500);
 
     /** Longest time for which a fault can have effects after it began. */
     private static final Duration AFTERMATH = Duration.ofSeconds(12);
 
-    static TierRun of(long seed, SimOptions options, Set<SimFault> faults) {
+    /** Runs a cluster that has the faults of {@code half} twice. */
+    static TierRun of(long seed, SimOptions options, Disturbance half) {
         SimCluster cluster = new SimCluster(seed, options);
         List<String> wrong = new ArrayList<>();
-        List<SimNemesis> halves = new ArrayList<>();
+        List<Map<SimFault, Integer>> halves = new ArrayList<>();
         try (LoggedBugs bugs = new LoggedBugs()) {
             try {
-                run(cluster, faults, halves, wrong);
+                run(cluster, half, halves, wrong);
             } catch (IOException | RuntimeException e) {
                 wrong.add("the run itself failed: " + Throwables.getStackTraceAsString(e));
             }
@@ -38,9 +37,7 @@ record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
         }
         Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
         halves.forEach(
-                half ->
-                        half.done()
-                                .forEach((fault, times) -> done.merge(fault, times, Integer::sum)));
+                each -> each.forEach((fault, times) -> done.merge(fault, times, Integer::sum)));
         return new TierRun(
                 new SimRun(
                         seed,
@@ -53,13 +50,18 @@ record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
     }
 
     private static void run(
-            SimCluster cluster, Set<SimFault> faults, List<SimNemesis> halves, List<String> wrong)
+            SimCluster cluster,
+            Disturbance half,
+            List<Map<SimFault, Integer>> halves,
+            List<String> wrong)
             throws IOException {
         BooleanSupplier hasFailed = () -> !cluster.anomalies().isEmpty();
         cluster.start();
-        halves.add(cluster.disturb(faults, HALF, hasFailed));
+        halves.add(half.run(cluster, hasFailed));
         ControllerState old = cluster.controllers().get(0).state().orElseThrow();
-        halves.add(cluster.disturb(faults, HALF, hasFailed));
+        if (!hasFailed.getAsBoolean()) {
+            halves.add(half.run(cluster, hasFailed));
+        }
         long quietNanos = cluster.world().scheduler().nanoTime() + AFTERMATH.toNanos();
         if (hasFailed.getAsBoolean()) {
             return;

@@ -3,6 +3,7 @@ package io.taffrail.simulation;
 
 import io.taffrail.simulation.TierOptions.Ending;
 import io.taffrail.simulation.TierOptions.Retention;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -19,10 +20,16 @@ enum TierScenario {
     FORMER_LEADERS,
     /** Changes of leaders, with few other faults, so that many uploads meet them. */
     ELECTIONS,
+    /** Only former leaders whose sweeps continue late (S6). */
+    LATE_SWEEPS,
+    /** Only damaged downloads (S12). */
+    DAMAGED_DOWNLOADS,
     /**
      * Recovery from an old state of a controller, after faults that leave all logs in place (S16).
      */
     RECOVERY;
+
+    private static final Duration HALF = Duration.ofMillis(7_500);
 
     TierRun run(long seed, TierBug bug) {
         Retention retention =
@@ -47,7 +54,9 @@ enum TierScenario {
                                         this == LOSSES || this == FORMER_LEADERS,
                                         ending,
                                         bug)),
-                faults);
+                this == LATE_SWEEPS
+                        ? Disturbance.scripted(BugScripts::sweepAsAFormerLeader)
+                        : Disturbance.random(faults, HALF));
     }
 
     private SimOptions cluster() {
@@ -55,7 +64,7 @@ enum TierScenario {
             case EVERYTHING -> SimOptions.ROOMY;
             case TRANSACTIONS -> SimOptions.ROOMY.withWriters();
             case LOSSES, FORMER_LEADERS -> new SimOptions(1, 3, 2, 3, 1, "os");
-            case ELECTIONS, RECOVERY -> SimOptions.USUAL;
+            case ELECTIONS, LATE_SWEEPS, DAMAGED_DOWNLOADS, RECOVERY -> SimOptions.USUAL;
         };
     }
 
@@ -71,6 +80,8 @@ enum TierScenario {
                                     SimFault.ELECTION,
                                     SimFault.RECORDS_DELETED));
             case FORMER_LEADERS -> EnumSet.of(SimFault.LATE_FORMER_LEADER);
+            case LATE_SWEEPS -> EnumSet.noneOf(SimFault.class); // it has a script
+            case DAMAGED_DOWNLOADS -> EnumSet.of(SimFault.DAMAGED_DOWNLOAD);
             case ELECTIONS ->
                     SimFault.ofTiersAnd(
                             EnumSet.of(

@@ -4,10 +4,9 @@ package io.taffrail.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import java.io.IOException;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -38,6 +37,15 @@ final class TierSimulationTest {
         reached.addAll(holds(TierScenario.LOSSES, 2).effects().keySet());
         reached.addAll(holds(TierScenario.TRANSACTIONS, 1).effects().keySet());
         reached.addAll(holds(TierScenario.RECOVERY, 1).effects().keySet());
+        // Each change to the product changes the runs, so these may miss a rare effect.
+        List<TierScenario> further =
+                List.of(TierScenario.LOSSES, TierScenario.TRANSACTIONS, TierScenario.RECOVERY);
+        for (int seed = 3;
+                seed <= SeedSearch.CLUSTER_SEEDS && reached.size() < TierEffect.values().length;
+                seed++) {
+            // The seed also chooses the retention, by its remainder of 3.
+            reached.addAll(holds(further.get((seed + seed / 3) % 3), seed).effects().keySet());
+        }
         assertThat(reached).containsExactly(TierEffect.values());
     }
 
@@ -49,15 +57,38 @@ final class TierSimulationTest {
     }
 
     @Tag("seeds")
-    @Tag("also-soak")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void findsThePlantedBug(TierBug bug) throws IOException {
-        KnownSeeds.ofThisBuild()
-                .require(
-                        bug,
-                        LongStream.rangeClosed(1, 300),
-                        seed -> !scenarioOf(bug).run(seed, bug).run().isRight());
+    void findsThePlantedBug(TierBug bug) {
+        SeedSearch.require(
+                bug,
+                SeedSearch.CLUSTER_SEEDS,
+                seed -> narrowScenarioOf(bug).run(seed, bug).run().found(finding(bug)));
+    }
+
+    @Tag("soak")
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+    void findsThePlantedBugAmongRandomFaults(TierBug bug) {
+        SeedSearch.requireInSoak(bug, seed -> !scenarioOf(bug).run(seed, bug).run().isRight());
+    }
+
+    /** Returns a scenario in which most runs find the bug. */
+    static TierScenario narrowScenarioOf(TierBug bug) {
+        return switch (bug) {
+            case SWEEP_ABOVE_THE_MANIFEST -> TierScenario.LATE_SWEEPS;
+            case UNCHECKED_CHUNK -> TierScenario.DAMAGED_DOWNLOADS;
+            default -> scenarioOf(bug);
+        };
+    }
+
+    /** Returns a part of the anomaly that the bug must cause, or "" if any will do. */
+    private static String finding(TierBug bug) {
+        return switch (bug) {
+            case SWEEP_ABOVE_THE_MANIFEST -> "is not whole";
+            case UNCHECKED_CHUNK -> "a reader of";
+            default -> "";
+        };
     }
 
     private static TierScenario scenarioOf(TierBug bug) {

@@ -5,6 +5,8 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.TopicId;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 
 /** Cluster of one history: a coordinator, the partitions of one topic, and four clients. */
 final class ModelCluster {
@@ -23,30 +25,41 @@ final class ModelCluster {
     private final ModelGroup group;
     private final List<ModelPartition> partitions = new ArrayList<>();
 
-    ModelCluster(long seed, TransactionBug bug) {
-        world = new ModelWorld(seed, bug);
+    ModelCluster(long seed, ModelOdds odds, TransactionBug bug) {
+        world = new ModelWorld(seed, odds, bug);
         invariants = new TransactionInvariants(world);
         group = new ModelGroup(this);
     }
 
     /** Runs the history. Throws {@link TransactionInvariants.Violation} if it is wrong. */
     void run() {
+        run(any -> {});
+    }
+
+    /** Does the same, and runs a script before the clients begin. */
+    void run(Consumer<ModelCluster> opening) {
         group.start();
         for (int i = 0; i < PARTITIONS; i++) {
             partitions.add(new ModelPartition(this, i));
         }
         partitions.forEach(ModelPartition::start);
+        opening.accept(this);
         // Each client has a rival while the faults last.
         for (int endMs : List.of(CLIENTS_END_MS, ModelWorld.FAULTS_END_MS)) {
             new ModelWriter(this, "", endMs).start();
             new ModelWriter(this, "importer", endMs).start();
         }
-        while (world.nowMs() < END_MS) {
+        runUntil(() -> false);
+        invariants.checkEnd(partitions);
+    }
+
+    /** Runs until a condition holds, or the history is over. */
+    void runUntil(BooleanSupplier condition) {
+        while (world.nowMs() < END_MS && !condition.getAsBoolean()) {
             group.step();
             partitions.forEach(ModelPartition::step);
             world.runFor(1);
         }
-        invariants.checkEnd(partitions);
     }
 
     ModelWorld world() {

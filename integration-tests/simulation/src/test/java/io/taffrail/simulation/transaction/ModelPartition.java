@@ -82,7 +82,7 @@ final class ModelPartition {
 
     void step() {
         harm();
-        if (world.chance(0.4)) {
+        if (world.chance(world.odds().replication())) {
             replicate();
         }
         if (world.nowMs() % ModelWorld.ASK_EVERY_MS == 0) {
@@ -146,6 +146,12 @@ final class ModelPartition {
             world.after(
                     world.between(1, world.chance(0.5) ? 10 : 200), () -> leaders.remove(former));
         }
+    }
+
+    /** Makes a replica the leader, whatever it lacks. The former leaders notice that at once. */
+    void forceElection(ModelReplica replica) {
+        leaders.clear();
+        lead(replica);
     }
 
     private void lead(ModelReplica replica) {

@@ -20,12 +20,11 @@ final class ModelWorld {
     static final int ASK_EVERY_MS = 25;
     static final int PATIENCE_MS = 40; // a message usually takes 1 to 3 ms
     private static final int LATEST_MS = 250;
-    private static final double[] HARM = {0.01, 0.03, 0.08};
 
     private final SimWorld world;
     private final TransactionBug bug;
-    private final double harm;
-    private final boolean unclean;
+    private final ModelOdds odds;
+    private final ModelOdds usual;
     private int lastId;
 
     /** Receiver of a request. It may reply later, or never. */
@@ -38,11 +37,11 @@ final class ModelWorld {
         R run() throws IOException;
     }
 
-    ModelWorld(long seed, TransactionBug bug) {
+    ModelWorld(long seed, ModelOdds odds, TransactionBug bug) {
         this.world = new SimWorld(seed);
         this.bug = bug;
-        this.harm = HARM[Math.floorMod(seed, HARM.length)];
-        this.unclean = seed % 5 == 4;
+        this.odds = odds;
+        this.usual = ModelOdds.of(seed);
     }
 
     static <R> R onDisk(DiskWork<R> work) {
@@ -59,7 +58,12 @@ final class ModelWorld {
 
     /** Returns whether a replica that lacks committed records may become a topic's leader. */
     boolean isUnclean() {
-        return unclean;
+        return odds.unclean();
+    }
+
+    /** Returns the chances of this moment. After the faults, they are the usual ones. */
+    ModelOdds odds() {
+        return nowMs() < FAULTS_END_MS ? odds : usual;
     }
 
     Random random() {
@@ -84,7 +88,7 @@ final class ModelWorld {
 
     /** Returns whether a fault happens now. A lost message has the weight 1. */
     boolean fault(double weight) {
-        return nowMs() < FAULTS_END_MS && chance(harm * weight);
+        return nowMs() < FAULTS_END_MS && chance(odds.harm() * weight);
     }
 
     int between(int least, int most) {

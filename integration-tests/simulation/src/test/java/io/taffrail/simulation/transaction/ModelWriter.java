@@ -88,7 +88,7 @@ final class ModelWriter {
                 answer -> {
                     if (answer.isPresent() && answer.get().isPresent()) {
                         lastWriterId = answer.get().getAsLong();
-                        new Session(lastWriterId, world.chance(0.5)).next();
+                        new Session(lastWriterId, world.chance(world.odds().ownShares())).next();
                         return;
                     }
                     if (answer.isPresent()) {
@@ -171,7 +171,8 @@ final class ModelWriter {
                                                     2 * ModelWorld.TIMEOUT_MS)
                                             : 1,
                                     () -> commitShares(request, routed));
-            boolean waits = !world.fault(3); // or makes the mistake to commit at once
+            // Otherwise it makes the mistake to commit at once.
+            boolean waits = !world.fault(world.odds().haste());
             AtomicInteger unwritten = new AtomicInteger(routed.size());
             routed.forEach(
                     (partition, values) ->
