@@ -8,11 +8,9 @@ import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.ResetGroupOffsetsResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.model.LogError;
-import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -135,20 +133,6 @@ final class GroupHarm {
         cluster.world().note(broker.get() + " no longer reaches " + others);
         others.forEach(other -> cluster.world().network().cut(from, other.id()));
         happened.run();
-    }
-
-    void killCoordinator(Runnable happened) {
-        OptionalInt leader =
-                group().invariants()
-                        .partition()
-                        .map(PartitionEntry::leader)
-                        .orElse(OptionalInt.empty());
-        if (leader.isPresent() && cluster.brokers().stream().allMatch(SimBroker::isUp)) {
-            SimBroker broker = cluster.brokers().get(leader.getAsInt());
-            broker.kill();
-            happened.run();
-            chance.undo(broker::start);
-        }
     }
 
     void reset(Runnable happened) {

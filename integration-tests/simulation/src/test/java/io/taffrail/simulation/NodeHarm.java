@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.StopMode;
 import java.time.Duration;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * Faults of processes and machines. Each method runs {@code happened} once its fault has taken
@@ -32,6 +35,21 @@ final class NodeHarm {
             happened.run();
         }
         chance.undo(node::start);
+    }
+
+    void killCoordinator(Runnable happened) {
+        OptionalInt leader =
+                cluster.image()
+                        .topic(TopicEntry.GROUPS)
+                        .flatMap(topic -> topic.partition(SimGroup.PARTITION))
+                        .map(PartitionEntry::leader)
+                        .orElse(OptionalInt.empty());
+        if (leader.isPresent() && cluster.brokers().stream().allMatch(SimBroker::isUp)) {
+            SimBroker broker = cluster.brokers().get(leader.getAsInt());
+            broker.kill();
+            happened.run();
+            chance.undo(broker::start);
+        }
     }
 
     void cutPower(Runnable happened) {

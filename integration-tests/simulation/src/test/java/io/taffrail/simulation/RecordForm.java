@@ -14,6 +14,16 @@ enum RecordForm {
             return NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(name)).build();
         }
     },
+
+    /** The same with a key. Records whose numbers are {@link #KEYS} apart have the same one. */
+    KEYED {
+        @Override
+        NewRecord of(String name) {
+            return PLAIN.of(name).toBuilder()
+                    .setKey(ByteString.copyFromUtf8("key-" + number(name) % KEYS))
+                    .build();
+        }
+    },
     /**
      * Record with a key, for a compacted topic. One of three keys is deleted some time after it was
      * written. No key is written twice, so that a replica which missed a deletion keeps the key for
@@ -35,6 +45,8 @@ enum RecordForm {
             return record.build();
         }
     };
+
+    static final int KEYS = 16;
 
     /** Header with the name of the record, because tombstones have no value. */
     static final String NAME = "name";

@@ -16,6 +16,7 @@ public final class SimClients {
 
     private final SimWorld world;
     private final SimHistory history;
+    private final RecordForm mainForm;
     private final SimHost host;
     private final SimulatedProcess process;
     private final List<HostPort> brokers;
@@ -24,7 +25,8 @@ public final class SimClients {
     private Optional<SimStreamReader> streamReader = Optional.empty();
     private boolean stopped;
 
-    SimClients(SimWorld world, List<HostPort> brokers, SimHistory history) {
+    SimClients(SimWorld world, List<HostPort> brokers, SimHistory history, RecordForm form) {
+        this.mainForm = form;
         this.world = world;
         this.history = history;
         this.brokers = brokers;
@@ -70,7 +72,7 @@ public final class SimClients {
 
     private void produce(String topic, int partition) {
         String name = "p" + producers.size();
-        SimProducer producer = producer(name, topic, partition, history, RecordForm.PLAIN);
+        SimProducer producer = producer(name, topic, partition, history, mainForm);
         producers.add(producer);
         producer.start();
     }

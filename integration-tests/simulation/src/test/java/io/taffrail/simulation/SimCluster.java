@@ -53,6 +53,7 @@ public final class SimCluster {
     private final Optional<SimGroup> group;
     private final Optional<SimTransactions> transactions;
     private final Optional<SimTiers> tiers;
+    private final Optional<SimQueue> queue;
     private final SimRaft raft;
     private final SimCopies copies = new SimCopies(this);
     private boolean topicMade;
@@ -101,7 +102,8 @@ public final class SimCluster {
             brokers.add(new SimBroker(world, i, addresses, bug, invariants, group, tiers));
         }
         List<HostPort> doors = brokers.stream().map(each -> each.host().address()).toList();
-        clients = new SimClients(world, doors, new SimHistory(this::committedEnd));
+        RecordForm form = options.queue().isPresent() ? RecordForm.KEYED : RecordForm.PLAIN;
+        clients = new SimClients(world, doors, new SimHistory(this::committedEnd), form);
         if (options.isLossy()) {
             clients.history().allowLoss();
         }
@@ -111,6 +113,7 @@ public final class SimCluster {
         table = new SimTable(this);
         transactions =
                 options.writers() ? Optional.of(new SimTransactions(this)) : Optional.empty();
+        queue = options.queue().map(work -> new SimQueue(this, work));
     }
 
     private static String listed(SimController controller) {
@@ -142,6 +145,7 @@ public final class SimCluster {
         group.ifPresent(SimGroup::start);
         transactions.ifPresent(SimTransactions::work);
         tiers.ifPresent(SimTiers::start);
+        queue.ifPresent(SimQueue::start);
     }
 
     long committedEnd(int partition) {
@@ -202,6 +206,9 @@ public final class SimCluster {
         if (SimFault.allowingProgress().containsAll(faults)) {
             group.ifPresent(present -> present.invariants().requireProgress());
         }
+        if (faults.equals(Set.of(SimFault.COORDINATOR_KILLED))) {
+            queue.ifPresent(present -> present.invariants().requireLastingLeases());
+        }
         nemesis.start();
         runUntil(enough, time);
         nemesis.stop();
@@ -241,6 +248,7 @@ public final class SimCluster {
                 enough);
         settle("every partition is whole again", this::isWhole, enough);
         group.ifPresent(this::settle);
+        queue.ifPresent(present -> present.settle(enough));
         transactions.ifPresent(
                 present -> present.settle((what, condition) -> settle(what, condition, enough)));
         invariants.checkLogs(
@@ -358,6 +366,11 @@ public final class SimCluster {
     /** Returns the tiers of a cluster that has tiered topics. */
     SimTiers tiers() {
         return tiers.orElseThrow();
+    }
+
+    /** Returns the queue of a cluster that has one. */
+    SimQueue queue() {
+        return queue.orElseThrow();
     }
 
     String clusterId() {

@@ -79,7 +79,7 @@ public enum SimFault {
     SLOW_MEMBER,
     /** The connections of the members reach their maximum age. */
     STREAMS_AGE,
-    /** The broker that coordinates the group is killed and started again. */
+    /** The broker that coordinates the group or the queue is killed and started again. */
     COORDINATOR_KILLED,
     /** An operator resets the group to the first records. */
     GROUP_RESET,
@@ -102,7 +102,17 @@ public enum SimFault {
     /** The same, and the last commits of the former leaders arrive after its election. */
     LATE_FORMER_LEADER,
     /** All brokers lose their power at once. */
-    BLACKOUT;
+    BLACKOUT,
+    /** A worker of the queue is killed, and another one starts. */
+    WORKER_KILLED,
+    /** A worker returns its tasks and stops, and another one starts. */
+    WORKER_STOPS,
+    /** A worker ends no task for a while, but keeps its stream. */
+    WORKER_STALLS,
+    /** The process of a worker is paused. */
+    WORKER_PAUSED,
+    /** The stream of a worker breaks. */
+    WORKER_RECONNECTS;
 
     /** Returns the faults of the object store and of commits, together with others. */
     static Set<SimFault> ofTiersAnd(Set<SimFault> others) {
@@ -121,6 +131,14 @@ public enum SimFault {
     public static Set<SimFault> ofGroupsAnd(Set<SimFault> others) {
         Set<SimFault> faults = EnumSet.range(MEMBER_JOINS, GROUP_RESET);
         faults.addAll(EnumSet.of(NEW_PARTITION, TOPIC_MADE_ANEW, RECORDS_DELETED));
+        faults.addAll(others);
+        return faults;
+    }
+
+    /** Returns the faults of a work queue and of its topic, together with others. */
+    static Set<SimFault> ofQueuesAnd(Set<SimFault> others) {
+        Set<SimFault> faults = EnumSet.range(WORKER_KILLED, WORKER_RECONNECTS);
+        faults.addAll(EnumSet.of(COORDINATOR_KILLED, NEW_PARTITION, RECORDS_DELETED));
         faults.addAll(others);
         return faults;
     }

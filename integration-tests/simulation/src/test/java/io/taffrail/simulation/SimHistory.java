@@ -107,6 +107,11 @@ public final class SimHistory {
         seen("uploaded", record, new Place(partition, offset));
     }
 
+    /** Notes a record that a worker has received, or that has become a dead letter. */
+    void delivered(String record, Place place) {
+        seen("delivered", record, place);
+    }
+
     private void seen(String how, String record, Place place) {
         if (place.offset() >= committedEnd.applyAsLong(place.partition())) {
             anomalies.add(

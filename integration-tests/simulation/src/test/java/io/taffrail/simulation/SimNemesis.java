@@ -22,6 +22,7 @@ public final class SimNemesis {
     private final PlacementHarm places;
     private final GroupHarm group;
     private final TierHarm tiers;
+    private final WorkerHarm workers;
     private final Duration longestPeace;
     private final List<SimFault> faults;
     private final Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
@@ -39,8 +40,10 @@ public final class SimNemesis {
         this.places = new PlacementHarm(cluster, chance, cluster.admin());
         this.group = new GroupHarm(cluster, chance);
         this.tiers = new TierHarm(cluster, chance);
-        // Members recover faster than nodes, so their faults only meet if there are more of them.
-        this.longestPeace = LONGEST_PEACE.dividedBy(cluster.group().isPresent() ? 2 : 1);
+        this.workers = new WorkerHarm(cluster, chance);
+        // Clients recover faster than nodes, so their faults only meet if there are more of them.
+        boolean harmsClients = cluster.group().isPresent() || cluster.options().queue().isPresent();
+        this.longestPeace = LONGEST_PEACE.dividedBy(harmsClients ? 2 : 1);
         this.faults = List.copyOf(faults.stream().sorted().toList());
     }
 
@@ -105,7 +108,7 @@ public final class SimNemesis {
             case MEMBER_STALLS -> group.stall(happened);
             case MEMBER_PAUSED -> group.pause(happened);
             case MEMBER_RECONNECTS -> group.breakStream(happened);
-            case COORDINATOR_KILLED -> group.killCoordinator(happened);
+            case COORDINATOR_KILLED -> nodes.killCoordinator(happened);
             case SLOW_MEMBER -> group.slowDown(happened);
             case STREAMS_AGE -> group.ageStreams(happened);
             case LASTING_CUT -> group.cutBroker(happened);
@@ -119,6 +122,11 @@ public final class SimNemesis {
             case STALE_SURVIVOR -> tiers.leaveStaleReplica(happened);
             case LATE_FORMER_LEADER -> tiers.commitAfterUncleanElection(happened);
             case BLACKOUT -> tiers.cutAllPower(happened);
+            case WORKER_KILLED -> workers.kill(happened);
+            case WORKER_STOPS -> workers.stop(happened);
+            case WORKER_STALLS -> workers.stall(happened);
+            case WORKER_PAUSED -> workers.pause(happened);
+            case WORKER_RECONNECTS -> workers.breakStream(happened);
         }
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param group bug of the coordinators, which may be {@code NONE}; empty if no group reads
  * @param writers whether clients run transactions; not together with {@code group}
  * @param tier how its topics are tiered; empty if they are not
+ * @param queue work queue on its topic, if any; not together with {@code group} or {@code writers}
  */
 public record SimOptions(
         int controllers,
@@ -22,7 +23,8 @@ public record SimOptions(
         String flush,
         Optional<GroupBug> group,
         boolean writers,
-        Optional<TierOptions> tier) {
+        Optional<TierOptions> tier,
+        Optional<QueueOptions> queue) {
     /** Creates the options of a cluster without a consumer group and writers. */
     public SimOptions(
             int controllers,
@@ -40,6 +42,7 @@ public record SimOptions(
                 flush,
                 Optional.empty(),
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -62,7 +65,8 @@ public record SimOptions(
                 policy,
                 group,
                 writers,
-                tier);
+                tier,
+                queue);
     }
 
     public SimOptions withBrokers(int count) {
@@ -75,7 +79,8 @@ public record SimOptions(
                 flush,
                 group,
                 writers,
-                tier);
+                tier,
+                queue);
     }
 
     public SimOptions withGroup(GroupBug bug) {
@@ -88,7 +93,8 @@ public record SimOptions(
                 flush,
                 Optional.of(bug),
                 writers,
-                tier);
+                tier,
+                queue);
     }
 
     public SimOptions withWriters() {
@@ -101,7 +107,8 @@ public record SimOptions(
                 flush,
                 group,
                 true,
-                tier);
+                tier,
+                queue);
     }
 
     SimOptions withTier(TierOptions tiered) {
@@ -114,7 +121,22 @@ public record SimOptions(
                 flush,
                 group,
                 writers,
-                Optional.of(tiered));
+                Optional.of(tiered),
+                queue);
+    }
+
+    SimOptions withQueue(QueueOptions work) {
+        return new SimOptions(
+                controllers,
+                brokers,
+                partitions,
+                replicationFactor,
+                minIsr,
+                flush,
+                group,
+                writers,
+                tier,
+                Optional.of(work));
     }
 
     /** Returns whether the faults may lose acknowledged records that are not uploaded. */
