@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -133,7 +132,7 @@ public final class ProgressReports {
             HostPort address, DescribeProgressRequest request) {
         ListenableFuture<DescribeProgressResponse> call =
                 ProgressServiceGrpc.newFutureStub(peers.channel(address, PeerChannels.Use.CONTROL))
-                        .withDeadlineAfter(AT_MOST.toMillis(), TimeUnit.MILLISECONDS)
+                        .withDeadline(peers.deadlineAfter(AT_MOST))
                         .describeProgress(request);
         CompletableFuture<DescribeProgressResponse> answer = new CompletableFuture<>();
         GrpcFutures.whenDone(call, answer::complete, answer::completeExceptionally);

@@ -24,7 +24,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -157,9 +156,7 @@ public final class Reachability {
             return;
         }
         var channel = peers.channel(to.apiAddress().orElseThrow(), PeerChannels.Use.CONTROL);
-        CallOptions options =
-                CallOptions.DEFAULT.withDeadlineAfter(
-                        PROBE_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+        CallOptions options = CallOptions.DEFAULT.withDeadline(peers.deadlineAfter(PROBE_TIMEOUT));
         Context.ROOT.run( // the call must outlive the stream that caused it
                 () ->
                         GrpcFutures.whenDone(

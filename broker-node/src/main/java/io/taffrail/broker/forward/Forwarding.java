@@ -49,7 +49,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
@@ -297,9 +296,7 @@ public final class Forwarding {
     }
 
     private CallOptions within(Duration atMost) {
-        return CallOptions.DEFAULT
-                .withExecutor(executor)
-                .withDeadlineAfter(atMost.toNanos(), TimeUnit.NANOSECONDS);
+        return CallOptions.DEFAULT.withExecutor(executor).withDeadline(peers.deadlineAfter(atMost));
     }
 
     private static <T> CompletableFuture<ForwardOutcome<T>> outcome(

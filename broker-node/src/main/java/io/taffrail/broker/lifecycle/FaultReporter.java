@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class FaultReporter implements ReplicaFaults {
     private static final Logger LOG = LoggerFactory.getLogger(FaultReporter.class);
     private static final long RETRY_MS = 200;
-    private static final long TIMEOUT_S = 5;
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
     /**
      * Time after which the disk no longer counts as slow. A hanging operation is reported every
@@ -232,7 +232,7 @@ public final class FaultReporter implements ReplicaFaults {
         int controller = channels.next();
         GrpcFutures.whenDone(
                 ControllerServiceGrpc.newFutureStub(channels.channel(controller))
-                        .withDeadlineAfter(TIMEOUT_S, TimeUnit.SECONDS)
+                        .withDeadline(channels.deadlineAfter(TIMEOUT))
                         .reportReplica(request(report)),
                 response -> {
                     onAccepted.run();

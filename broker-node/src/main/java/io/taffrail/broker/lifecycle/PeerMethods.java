@@ -16,7 +16,6 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /** PeerService: tries the way to a broker that asks for it ({@link PeerReach}). Thread-safe. */
 public final class PeerMethods implements PeerServiceGrpc.AsyncService {
@@ -61,7 +60,7 @@ public final class PeerMethods implements PeerServiceGrpc.AsyncService {
             return;
         }
         PeerServiceGrpc.newStub(peers.channel(address.get(), PeerChannels.Use.CONTROL))
-                .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadline(peers.deadlineAfter(TIMEOUT))
                 .identify(
                         IdentifyRequest.getDefaultInstance(),
                         new Attempt(identity(id), address.get(), response));

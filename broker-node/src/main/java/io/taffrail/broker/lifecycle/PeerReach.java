@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Check that all active brokers have reached this one since its start. A new pod has another
@@ -70,7 +69,7 @@ public final class PeerReach {
     private void ask(BrokerEntry peer) {
         PeerServiceGrpc.newStub(
                         peers.channel(peer.apiAddress().orElseThrow(), PeerChannels.Use.CONTROL))
-                .withDeadlineAfter(TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                .withDeadline(peers.deadlineAfter(TIMEOUT))
                 .reach(
                         ReachRequest.newBuilder().setBrokerId(brokerId).build(),
                         new Answer(peer.brokerId()));

@@ -19,12 +19,12 @@ import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.replication.api.IsrProposals;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -38,7 +38,7 @@ import org.slf4j.LoggerFactory;
 public final class ProposalSender implements IsrProposals {
     private static final Logger LOG = LoggerFactory.getLogger(ProposalSender.class);
     private static final int MAX_PROPOSALS = 1_000;
-    private static final long TIMEOUT_MS = 2_000;
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private record Asked(IsrProposal proposal, Consumer<ProposalAnswer> answer) {}
 
@@ -111,7 +111,7 @@ public final class ProposalSender implements IsrProposals {
      */
     private ListenableFuture<AlterPartitionResponse> ask(int controller, List<Asked> batch) {
         return ControllerServiceGrpc.newFutureStub(channels.channel(controller))
-                .withDeadlineAfter(TIMEOUT_MS, TimeUnit.MILLISECONDS)
+                .withDeadline(channels.deadlineAfter(TIMEOUT))
                 .alterPartition(request(batch));
     }
 

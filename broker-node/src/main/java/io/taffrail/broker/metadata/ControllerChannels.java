@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.metadata;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.Reconnection;
 import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -72,6 +74,11 @@ public final class ControllerChannels implements AutoCloseable {
     /** Returns the connection to a controller. If it is broken, it connects again at once. */
     public synchronized ManagedChannel channel(int controllerId) {
         return Reconnection.prepare(channels.get(controllerId));
+    }
+
+    /** Returns a deadline for a call on one of these connections. */
+    public Deadline deadlineAfter(Duration time) {
+        return factory.deadlineAfter(time);
     }
 
     /** Returns the node id of the active controller, or empty if it is unknown. */

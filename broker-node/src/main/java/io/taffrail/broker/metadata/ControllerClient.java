@@ -113,8 +113,7 @@ public final class ControllerClient implements ActiveController {
         return askOn(
                 channel ->
                         QuorumServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(
-                                        remaining(deadline).toNanos(), TimeUnit.NANOSECONDS)
+                                .withDeadline(channels.deadlineAfter(remaining(deadline)))
                                 .changeQuorum(request),
                 deadline);
     }
@@ -138,9 +137,7 @@ public final class ControllerClient implements ActiveController {
                 channel ->
                         call.apply(
                                 ControllerServiceGrpc.newFutureStub(channel)
-                                        .withDeadlineAfter(
-                                                remaining(deadline).toNanos(),
-                                                TimeUnit.NANOSECONDS)),
+                                        .withDeadline(channels.deadlineAfter(remaining(deadline)))),
                 deadline);
     }
 

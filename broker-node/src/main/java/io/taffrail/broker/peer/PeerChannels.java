@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.peer;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.Reconnection;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -55,6 +57,11 @@ public final class PeerChannels implements AutoCloseable {
      */
     public ManagedChannel channel(HostPort address, Use use) {
         return Reconnection.prepare(present(new Key(address, use)));
+    }
+
+    /** Returns a deadline for a call on one of these connections. */
+    public Deadline deadlineAfter(Duration time) {
+        return factory.deadlineAfter(time);
     }
 
     private synchronized ManagedChannel present(Key key) {

@@ -11,7 +11,6 @@ import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Faults and changes of the consumer group. Each method runs {@code happened} once it has taken
@@ -19,7 +18,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class GroupHarm {
     private static final int MOST_MEMBERS = 4;
-    private static final int DEADLINE_S = 5;
     private static final int SHORTEST_AGE_MS = 8_000;
 
     /** Longer than a session timeout, so that some paused members are removed. */
@@ -146,9 +144,7 @@ final class GroupHarm {
                 .door()
                 .<ResetGroupOffsetsResponse>call(
                         channel ->
-                                GroupServiceGrpc.newFutureStub(channel)
-                                        .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                        .resetGroupOffsets(request),
+                                GroupServiceGrpc.newFutureStub(channel).resetGroupOffsets(request),
                         answer -> happened.run(),
                         failure -> {});
     }

@@ -6,7 +6,6 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc.AdminServiceFutureStub;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -15,7 +14,6 @@ import java.util.function.Function;
  * off.
  */
 final class SimAdmin {
-    private static final int DEADLINE_S = 5;
 
     private final SimWorld world;
     private final SimDoor door;
@@ -33,10 +31,7 @@ final class SimAdmin {
             Consumer<Optional<LogFailure>> failed) {
         world.note("asked for: " + what);
         door.<R>call(
-                channel ->
-                        call.apply(
-                                AdminServiceGrpc.newFutureStub(channel)
-                                        .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)),
+                channel -> call.apply(AdminServiceGrpc.newFutureStub(channel)),
                 answer -> {
                     world.note("done: " + what);
                     answered.accept(answer);

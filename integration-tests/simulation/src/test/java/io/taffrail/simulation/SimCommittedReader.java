@@ -10,11 +10,9 @@ import io.taffrail.api.v1.StartPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 
 /** Client that reads the committed records of a partition to which transactions write. */
 final class SimCommittedReader {
-    private static final int DEADLINE_S = 5;
     private static final int LONGEST_PAUSE_MS = 150;
 
     private final SimWorld world;
@@ -67,10 +65,7 @@ final class SimCommittedReader {
                                         .setPosition(Position.newBuilder().setOffset(nextOffset)))
                         .build();
         door.call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .read(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).read(request),
                 this::answered,
                 failure -> start());
     }

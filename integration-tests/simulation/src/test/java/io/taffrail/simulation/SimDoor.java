@@ -4,11 +4,18 @@ package io.taffrail.simulation;
 import com.google.common.util.concurrent.FutureCallback;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -21,6 +28,8 @@ import java.util.function.Function;
  * any broker. Makes one call at a time and does not retry.
  */
 final class SimDoor {
+    private static final Duration DEADLINE = Duration.ofSeconds(5);
+
     private final SimWorld world;
     private final List<HostPort> brokers;
     private final ChannelFactory factory;
@@ -43,15 +52,15 @@ final class SimDoor {
     }
 
     /**
-     * Calls the broker that is believed to lead. A failure may name the present leader for the next
-     * call.
+     * Calls the broker that is believed to lead, with a deadline. A failure may name the present
+     * leader for the next call.
      */
     <R> void call(
-            Function<ManagedChannel, ListenableFuture<R>> call,
+            Function<Channel, ListenableFuture<R>> call,
             Consumer<R> answered,
             Consumer<Optional<LogFailure>> failed) {
         Futures.addCallback(
-                call.apply(channel()),
+                call.apply(ClientInterceptors.intercept(channel(), new WithDeadline())),
                 new FutureCallback<R>() {
                     @Override
                     public void onSuccess(R response) {
@@ -66,6 +75,14 @@ final class SimDoor {
                     }
                 },
                 Runnable::run);
+    }
+
+    private final class WithDeadline implements ClientInterceptor {
+        @Override
+        public <Q, R> ClientCall<Q, R> interceptCall(
+                MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+            return next.newCall(method, options.withDeadline(factory.deadlineAfter(DEADLINE)));
+        }
     }
 
     /** Turns to the next broker, as a stock channel does that its broker refuses. */

@@ -17,7 +17,6 @@ import io.taffrail.model.group.MemberState;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 
 /**
@@ -26,7 +25,6 @@ import java.util.stream.LongStream;
  */
 final class SimJoinMember extends SimMember {
     private static final int RECORDS = 20;
-    private static final int DEADLINE_S = 5;
 
     private final MemberState state = new MemberState();
     private ClientCall<JoinRequest, JoinResponse> call;
@@ -98,10 +96,7 @@ final class SimJoinMember extends SimMember {
                         .build();
         door.moveOn(Optional.empty());
         door.<CommitResponse>call(
-                channel ->
-                        GroupServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .commit(request),
+                channel -> GroupServiceGrpc.newFutureStub(channel).commit(request),
                 response -> committed(positions, response),
                 failure -> {});
     }

@@ -22,7 +22,6 @@ import java.util.concurrent.TimeUnit;
  * each request until it is answered.
  */
 final class SimProducer {
-    private static final int DEADLINE_S = 5;
     private static final int MOST_RECORDS = 4;
     private static final int LONGEST_PAUSE_MS = 60;
     private static final int LONGEST_BACK_OFF_MS = 250;
@@ -89,7 +88,6 @@ final class SimProducer {
         door.call(
                 channel ->
                         LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
                                 .initProducer(InitProducerRequest.getDefaultInstance()),
                 this::initialised,
                 failure -> later(LONGEST_BACK_OFF_MS, this::init));
@@ -130,10 +128,7 @@ final class SimProducer {
         }
         int number = ++attempt;
         door.call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .append(request.build()),
+                channel -> LogServiceGrpc.newFutureStub(channel).append(request.build()),
                 response -> ifCurrent(number, () -> answered(response)),
                 failure -> ifCurrent(number, () -> failed(failure)));
         if (world.random().nextInt(LOST_ANSWERS) == 0) {

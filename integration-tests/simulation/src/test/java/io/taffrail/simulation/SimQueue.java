@@ -1,26 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.api.v1.StartPosition;
-import io.taffrail.api.v1.QueueSettings;
-import java.util.ArrayList;
-import java.util.function.BooleanSupplier;
-import java.time.Duration;
-import java.util.List;
-import java.util.concurrent.TimeUnit;
-import io.taffrail.api.v1.ReadRequest;
-import io.grpc.ManagedChannel;
-import java.util.Optional;
-import io.taffrail.api.v1.Position;
-import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.DescribeQueueRequest;
 import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.api.v1.LogServiceGrpc;
+import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.PutQueueResponse;
 import io.taffrail.api.v1.QueueDescription;
 import io.taffrail.api.v1.QueueServiceGrpc;
-import io.taffrail.api.v1.QueueServiceGrpc.QueueServiceFutureStub;
+import io.taffrail.api.v1.QueueSettings;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
+import io.taffrail.api.v1.StartPosition;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /** Work queue on the main topic, with its workers. */
 final class SimQueue {
@@ -31,7 +28,6 @@ final class SimQueue {
 
     private static final String DEAD_TOPIC = "failed";
     private static final int WORKERS = 3;
-    private static final int DEADLINE_S = 5;
     private static final Duration AGAIN = Duration.ofMillis(300);
 
     private final SimCluster cluster;
@@ -86,7 +82,7 @@ final class SimQueue {
                         .setSettings(options.bug().received(settings))
                         .build();
         door.<PutQueueResponse>call(
-                channel -> stub(channel).putQueue(request),
+                channel -> QueueServiceGrpc.newFutureStub(channel).putQueue(request),
                 answer -> made = true,
                 failure -> later(this::create));
     }
@@ -95,11 +91,6 @@ final class SimQueue {
         SimWorker worker = new SimWorker(cluster, invariants, options.bug(), "worker " + started++);
         workers.add(worker);
         worker.start();
-    }
-
-    private static QueueServiceFutureStub stub(ManagedChannel channel) {
-        return QueueServiceGrpc.newFutureStub(channel)
-                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS);
     }
 
     private void later(Runnable step) {
@@ -129,7 +120,7 @@ final class SimQueue {
     private void describeUntilFinished() {
         DescribeQueueRequest request = DescribeQueueRequest.newBuilder().setQueue(NAME).build();
         door.<DescribeQueueResponse>call(
-                channel -> stub(channel).describeQueue(request),
+                channel -> QueueServiceGrpc.newFutureStub(channel).describeQueue(request),
                 answer -> {
                     finished = Optional.of(answer.getQueue()).filter(SimQueue::hasNoTask);
                     if (finished.isEmpty()) {
@@ -161,10 +152,7 @@ final class SimQueue {
                                                 Position.newBuilder().setOffset(nextDeadOffset)))
                         .build();
         door.<ReadResponse>call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .read(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).read(request),
                 answer -> {
                     answer.getRecordsList().forEach(invariants::deadLetter);
                     nextDeadOffset = answer.getNext().getOffset();

@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Reader of one partition from its start, in several requests, until it is stopped. */
 final class SimReader {
-    private static final int DEADLINE_S = 5;
     private static final int LONGEST_PAUSE_MS = 100;
     private static final int RECORDS = 50;
 
@@ -80,10 +79,7 @@ final class SimReader {
         long begin = history.beginsAt(partition);
         SimHistory.End end = history.lastEnd(partition);
         door.call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .read(request.build()),
+                channel -> LogServiceGrpc.newFutureStub(channel).read(request.build()),
                 response -> answered(response, begin, end),
                 this::failed);
     }

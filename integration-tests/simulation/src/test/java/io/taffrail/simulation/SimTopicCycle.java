@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Deletes a topic and creates it again with the same name, again and again. Each topic is written
@@ -33,7 +32,6 @@ import java.util.concurrent.TimeUnit;
 final class SimTopicCycle {
     static final String NAME = "drafts";
 
-    private static final int DEADLINE_S = 5;
     private static final int RECORDS = 3;
     private static final Duration AGAIN = Duration.ofMillis(200);
 
@@ -163,10 +161,7 @@ final class SimTopicCycle {
                                 NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(record)))
                         .build();
         door.<AppendResponse>call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .append(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).append(request),
                 answer -> written(record, answer),
                 failure -> later(this::write));
     }
@@ -193,10 +188,7 @@ final class SimTopicCycle {
                                         .setPosition(Position.newBuilder().setOffset(nextOffset)))
                         .build();
         door.<ReadResponse>call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .read(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).read(request),
                 this::read,
                 (Optional<LogFailure> failure) -> later(this::read));
     }

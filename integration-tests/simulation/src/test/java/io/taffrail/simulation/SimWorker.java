@@ -1,35 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import java.util.Random;
-import java.util.ArrayList;
-import io.taffrail.api.v1.Task;
-import io.taffrail.testsupport.SimulatedProcess;
-import java.util.List;
-import java.time.Duration;
-import java.util.concurrent.TimeUnit;
-import java.util.Optional;
 import io.grpc.CallOptions;
-import java.util.Map;
 import io.grpc.ClientCall;
-import io.grpc.Status;
-import java.util.HashMap;
-import io.taffrail.testsupport.SimulatedExecutor;
 import io.grpc.Metadata;
+import io.grpc.Status;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.RefusedOutcome;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.simulation.QueueInvariants.Outcome;
+import io.taffrail.testsupport.SimulatedExecutor;
+import io.taffrail.testsupport.SimulatedProcess;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Process of a worker of the queue. It keeps one Work stream open and settles its tasks, each
  * through any broker. Some records can never succeed, and others fail by chance.
  */
 final class SimWorker {
-    private static final int DEADLINE_S = 5;
     private static final int PATIENCE_MS = 5_000; // with a silent stream, as the packages have it
     private static final int STEP_MS = 60;
     private static final int AGAIN_MS = 200;
@@ -133,7 +132,7 @@ final class SimWorker {
                     }
                 },
                 new Metadata());
-        call.sendMessage(bug.received(request.build()));
+        call.sendMessage(request.build());
         call.halfClose();
         call.request(1);
     }
@@ -202,7 +201,6 @@ final class SimWorker {
         settleDoor.<SettleResponse>call(
                 channel ->
                         QueueServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
                                 .settle(bug.received(outcomes, random())),
                 response -> onSettled(outcomes, response),
                 failure -> within(AGAIN_MS, () -> settle(outcomes)));

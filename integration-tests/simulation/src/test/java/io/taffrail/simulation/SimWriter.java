@@ -25,7 +25,6 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -34,7 +33,6 @@ import java.util.function.Function;
  * itself. It loses answers, stalls beyond its timeout, and crashes.
  */
 final class SimWriter {
-    private static final int DEADLINE_S = 5;
     private static final int TIMEOUT_MS = 2_000;
     private static final int LONGEST_PAUSE_MS = 150;
     private static final int LONGEST_RIVAL_PAUSE_MS = 3_000; // lets the writer with its name work
@@ -85,10 +83,7 @@ final class SimWriter {
             Set<LogError> expected,
             Runnable refused) {
         door.call(
-                channel ->
-                        call.apply(
-                                TransactionServiceGrpc.newFutureStub(channel)
-                                        .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)),
+                channel -> call.apply(TransactionServiceGrpc.newFutureStub(channel)),
                 answered,
                 failure -> {
                     if (failure.filter(each -> expected.contains(each.error())).isPresent()) {
@@ -218,10 +213,7 @@ final class SimWriter {
                         .addAllRecords(records(sent))
                         .build();
         door.<AppendResponse>call(
-                channel ->
-                        LogServiceGrpc.newFutureStub(channel)
-                                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                .append(append),
+                channel -> LogServiceGrpc.newFutureStub(channel).append(append),
                 answer -> append(sent, request),
                 failure -> append(sent, request));
     }
@@ -229,10 +221,7 @@ final class SimWriter {
     private void commit(TransactionOutcomes.Sent sent, TransactRequest request) {
         if (mishap()) { // a first attempt, for whose answer the client does not wait
             door.<TransactResponse>call(
-                    channel ->
-                            TransactionServiceGrpc.newFutureStub(channel)
-                                    .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS)
-                                    .transact(request),
+                    channel -> TransactionServiceGrpc.newFutureStub(channel).transact(request),
                     answer -> outcomes.answered(sent, true),
                     failure ->
                             failure.filter(each -> each.error() == LogError.TRANSACTION_ABORTED)

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.grpc.ManagedChannel;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.ConsumedRecord;
@@ -20,7 +19,6 @@ import io.taffrail.model.cluster.PartitionEntry;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
@@ -30,7 +28,6 @@ import java.util.function.Predicate;
  * answers (invariant 1). For one request.
  */
 final class TierQuery {
-    private static final int DEADLINE_S = 5;
     private static final int RECORDS = 30;
 
     private final SimCluster cluster;
@@ -142,7 +139,7 @@ final class TierQuery {
                         .setLeaderEpoch(entry.leaderEpoch())
                         .build();
         door.<ReadResponse>call(
-                channel -> stub(channel).read(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).read(request),
                 response -> {
                     List<ConsumedRecord> records = response.getRecordsList();
                     if (!records.isEmpty()) {
@@ -168,7 +165,7 @@ final class TierQuery {
                                         .setLeaderEpoch(entry.leaderEpoch()))
                         .build();
         door.<ListOffsetsResponse>call(
-                channel -> stub(channel).listOffsets(request),
+                channel -> LogServiceGrpc.newFutureStub(channel).listOffsets(request),
                 response -> {
                     OffsetResult result = response.getResults(0);
                     if (result.hasError()) {
@@ -181,11 +178,6 @@ final class TierQuery {
                     done.accept(-1);
                 },
                 failure -> failed(failure, Long.MAX_VALUE));
-    }
-
-    private static LogServiceGrpc.LogServiceFutureStub stub(ManagedChannel channel) {
-        return LogServiceGrpc.newFutureStub(channel)
-                .withDeadlineAfter(DEADLINE_S, TimeUnit.SECONDS);
     }
 
     private void checkRecords(long from, ReadResponse response) {

@@ -12,7 +12,6 @@ import io.taffrail.simulation.network.SimHost.Endpoint;
 import java.io.ByteArrayInputStream;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Client's end of a call. Its listener runs on the channel's thread, or on the executor of the call
@@ -63,25 +62,28 @@ final class SimClientCall<Q, R> extends ClientCall<Q, R> {
         }
     }
 
-    /**
-     * Schedules the end of the call at its deadline. gRPC's deadlines use the real clock, so the
-     * remaining time is rounded up to whole seconds. Otherwise two runs of one seed would differ.
-     */
     private void scheduleDeadline() {
-        long millis = options.getDeadline().timeRemaining(TimeUnit.MILLISECONDS);
-        long seconds = Math.max(1, (millis + 999) / 1000);
-        channel.network()
-                .scheduler()
-                .afterNanos(
-                        TimeUnit.SECONDS.toNanos(seconds),
-                        () ->
-                                onOwnThread(
-                                        () -> {
-                                            if (!closed) {
-                                                connection.toServer(this::cancelAtServer);
-                                                broken(Status.DEADLINE_EXCEEDED);
-                                            }
-                                        }));
+        SimNetwork network = channel.network();
+        try {
+            network.scheduler()
+                    .afterNanos(
+                            network.nanosUntil(options.getDeadline()),
+                            () -> onOwnThread(this::expire));
+        } catch (IllegalArgumentException e) {
+            // This fails the run. The caller might take an exception for a failed call, and go on.
+            onOwnThread(
+                    () -> {
+                        throw new IllegalStateException(
+                                "cannot call " + method.getFullMethodName(), e);
+                    });
+        }
+    }
+
+    private void expire() {
+        if (!closed) {
+            connection.toServer(this::cancelAtServer);
+            broken(Status.DEADLINE_EXCEEDED);
+        }
     }
 
     private void onOwnThread(Runnable action) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.network;
 
+import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.function.UnaryOperator;
 
 /**
@@ -34,6 +36,13 @@ public final class SimNetwork {
     }
 
     private final SimulatedScheduler scheduler;
+    private final Deadline.Ticker ticker =
+            new Deadline.Ticker() {
+                @Override
+                public long nanoTime() {
+                    return scheduler.nanoTime();
+                }
+            };
     private final Map<Integer, SimHost> hosts = new TreeMap<>();
     private final Set<Link> cut = new TreeSet<>();
     private final Map<Link, Duration> slow = new TreeMap<>();
@@ -54,7 +63,30 @@ public final class SimNetwork {
 
     /** Returns the factory with which a process on {@code host} opens channels. */
     public ChannelFactory channelsOf(SimHost host, SimulatedProcess process) {
-        return address -> channel(host, process, address);
+        return new ChannelFactory() {
+            @Override
+            public ManagedChannel open(HostPort address) {
+                return channel(host, process, address);
+            }
+
+            @Override
+            public Deadline deadlineAfter(Duration time) {
+                return Deadline.after(time.toNanos(), TimeUnit.NANOSECONDS, ticker);
+            }
+        };
+    }
+
+    /** Returns the simulated time until a deadline. Refuses one that runs on the real clock. */
+    long nanosUntil(Deadline deadline) {
+        try {
+            // gRPC compares only deadlines of one clock, and has no other way to tell their clock.
+            var unused = deadline.isBefore(Deadline.after(0, TimeUnit.NANOSECONDS, ticker));
+        } catch (AssertionError e) {
+            throw new IllegalArgumentException(
+                    "a real deadline would let a slow JVM change the run: use ChannelFactory.deadlineAfter",
+                    e);
+        }
+        return deadline.timeRemaining(TimeUnit.NANOSECONDS);
     }
 
     private ManagedChannel channel(SimHost host, SimulatedProcess process, HostPort address) {
