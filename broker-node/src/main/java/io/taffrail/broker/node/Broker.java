@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -160,18 +161,31 @@ public final class Broker implements AutoCloseable {
     }
 
     /**
-     * Hands over all leaderships to other brokers (P11). From then on requests find no leader on
-     * this broker. Completes after some seconds even if no other broker took over, and never fails.
+     * Returns the steps of a clean stop (P3, P11). The caller begins each one when the one before
+     * it has completed. They are a list because a node runs them on a thread that may block, and a
+     * simulation has no such thread.
+     *
+     * @param afterHandOver runs when other brokers lead, while this one still forwards requests
+     * @param closeApi runs when this broker refuses all requests, before it closes its logs
      */
-    public CompletableFuture<Void> handOver() {
-        return moveLeaderships().thenRun(this::handedOver);
+    public List<Supplier<CompletableFuture<Void>>> stopSteps(
+            Runnable afterHandOver, Runnable closeApi) {
+        return List.of(
+                this::moveLeaderships,
+                () -> {
+                    afterHandOver.run();
+                    refuseRequests();
+                    closeApi.run();
+                    return closeLogs();
+                },
+                membership::endSession);
     }
 
     /**
-     * First part of {@link #handOver}. Until {@link #handedOver}, this broker still forwards
-     * requests.
+     * Hands over all leaderships to other brokers (P11). Completes after some seconds even if no
+     * other broker took over, and never fails.
      */
-    CompletableFuture<Void> moveLeaderships() {
+    private CompletableFuture<Void> moveLeaderships() {
         membership.readiness().onStopping();
         held.replicas().beginHandOver();
         LOG.info(
@@ -202,7 +216,7 @@ public final class Broker implements AutoCloseable {
                 .thenCompose(none -> membership.leave());
     }
 
-    void handedOver() {
+    private void refuseRequests() {
         LogFailure why =
                 LogFailure.of(
                         LogError.SHUTTING_DOWN, "broker " + setting.brokerId() + " is stopping");
@@ -211,7 +225,7 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Closes all logs, and writes the mark of a clean stop if that succeeded (P3). Never fails. */
-    public CompletableFuture<Void> closeLogs() {
+    private CompletableFuture<Void> closeLogs() {
         held.tiers().close();
         held.upkeep().close();
         held.scrubber().close();
@@ -241,11 +255,6 @@ public final class Broker implements AutoCloseable {
                         e);
             }
         }
-    }
-
-    /** Notifies the controllers that this broker has stopped. Never fails. */
-    public CompletableFuture<Void> endSession() {
-        return membership.endSession();
     }
 
     /**

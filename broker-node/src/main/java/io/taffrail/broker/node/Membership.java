@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.admin.DiskProblem;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
@@ -328,9 +329,7 @@ final class Membership {
      * at the latest, and never fails.
      */
     CompletableFuture<Void> endSession() {
-        CompletableFuture<Void> ended = session.end();
-        after(END_SESSION, () -> ended.complete(null));
-        return ended;
+        return new TimeLimit(setting.threads().timer(), END_SESSION).orElse(session.end(), null);
     }
 
     /** Ends the session and stops following the metadata, without handing over leaderships. */

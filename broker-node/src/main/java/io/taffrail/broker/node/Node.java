@@ -438,15 +438,14 @@ public final class Node implements AutoCloseable {
                     if (newController) {
                         each.reachController().join(); // before writes pause for its decision
                     }
-                    each.moveLeaderships().join();
-                    kafka.ifPresent(KafkaPort::awaitSilentProducers);
-                    kafka.ifPresent(KafkaPort::close);
-                    each.handedOver();
-                    api.close();
-                    each.closeLogs().join();
-                    each.endSession().join();
+                    each.stopSteps(this::endKafka, api::close).forEach(step -> step.get().join());
                 });
         close();
+    }
+
+    private void endKafka() {
+        kafka.ifPresent(KafkaPort::awaitSilentProducers);
+        kafka.ifPresent(KafkaPort::close);
     }
 
     /** Stops the node without handing over leaderships and without the mark of a clean stop. */

@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
 
@@ -279,19 +280,20 @@ public final class SimBroker extends SimNode {
             return;
         }
         world().note(this + " is asked to stop");
-        Broker stopping = broker.orElseThrow();
         int life = lives();
+        CompletableFuture<Void> steps = CompletableFuture.completedFuture(null);
+        // The services stay reachable, so requests also meet the closing logs.
+        for (var step : broker.orElseThrow().stopSteps(() -> {}, () -> {})) {
+            steps = steps.thenCompose(before -> step.get());
+        }
         var unused =
-                stopping.handOver()
-                        .thenCompose(handedOver -> stopping.closeLogs())
-                        .thenCompose(closed -> stopping.endSession())
-                        .thenRun(
-                                () -> {
-                                    if (isUp() && lives() == life) {
-                                        kill();
-                                        stopped.run();
-                                    }
-                                });
+                steps.thenRun(
+                        () -> {
+                            if (isUp() && lives() == life) {
+                                kill();
+                                stopped.run();
+                            }
+                        });
     }
 
     /** Fills the disk until only half of the broker's reserve is free. */
