@@ -192,9 +192,11 @@ public final class SimCluster {
     void runFor(Duration time) {
         for (Duration left = time; !left.isZero() && !left.isNegative(); left = left.minus(STEP)) {
             world.scheduler().runFor(STEP);
+            MetadataImage image = image();
             if (!clients.history().isLossy()) {
-                invariants.check(image(), brokers);
+                invariants.check(image, brokers);
             }
+            invariants.checkEachLog(image, brokers);
             tiers.ifPresent(SimTiers::checkStep);
             group.ifPresent(SimGroup::checkStep);
         }

@@ -8,6 +8,7 @@ import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -37,6 +38,7 @@ import java.util.function.Predicate;
 final class SimInvariants {
     private static final int READ_BYTES = 1 << 20;
     private static final int STORED_EVERY = 5; // checks; this one takes as long as all others
+    private static final int LOGS_EVERY = 10; // steps
 
     private record EpochKey(TopicId topicId, int partition, int leaderEpoch) {
         static EpochKey of(PartitionEntry entry) {
@@ -87,6 +89,7 @@ final class SimInvariants {
     private final List<PartitionEntry> inUse = new ArrayList<>();
     private MetadataImage listed = MetadataImage.EMPTY;
     private int looks;
+    private int logLooks;
     private boolean violated;
 
     SimInvariants(SimWorld world) {
@@ -169,6 +172,22 @@ final class SimInvariants {
             partitions.forEach(entry -> check(entry, brokers));
             if (looks++ % STORED_EVERY == 0) {
                 partitions.forEach(entry -> stored.check(entry, brokers));
+            }
+        }
+    }
+
+    /** Lets each open log check its own invariants. They also hold if records may be lost. */
+    void checkEachLog(MetadataImage image, List<SimBroker> brokers) {
+        if (violated || logLooks++ % LOGS_EVERY != 0) {
+            return;
+        }
+        for (PartitionEntry entry : inUse(image)) {
+            for (SimBroker broker : brokers) {
+                try {
+                    broker.log(entry).ifPresent(PartitionLog::checkInvariants);
+                } catch (BrokenInvariantException e) {
+                    violated("the log on %s: %s: %s".formatted(broker, e.getMessage(), entry));
+                }
             }
         }
     }

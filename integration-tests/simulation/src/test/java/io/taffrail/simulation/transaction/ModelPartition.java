@@ -19,6 +19,7 @@ import java.util.function.Consumer;
 final class ModelPartition {
     private static final int REPLICAS = 3;
     private static final int UPKEEP_EVERY_MS = 100;
+    private static final int CHECK_EVERY_MS = 5;
     private static final LogConfig KEEPING =
             LogConfig.DEFAULT
                     .withSegmentBytes(1024)
@@ -90,6 +91,9 @@ final class ModelPartition {
         }
         if (world.nowMs() % UPKEEP_EVERY_MS == 0) {
             upkeep();
+        }
+        if (world.nowMs() % CHECK_EVERY_MS == 0) {
+            replicas.forEach(replica -> replica.log().checkInvariants());
         }
     }
 
