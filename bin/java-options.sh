@@ -50,6 +50,7 @@ find_java_options() {
       esac
       ;;
   esac
+  [ "$1" != quickstart ] || add_options -XX:TieredStopAtLevel=1 # leaves the cores to its nodes
   # Lets commands detect that the reader of a pipe has left. They can share a node's AOT cache only if it has this too.
   if [ "$2" -ge 25 ] || { [ "$1" != server ] && [ "$1" != test-node ]; }; then
     add_options --add-opens=java.base/sun.nio.ch=ALL-UNNAMED

@@ -36,14 +36,20 @@ final class ChildNode {
      * Starts a node, without waiting until it is ready.
      *
      * @param mainClass program with the command {@code server}
+     * @param tuning options for Java, which {@code TAFFRAIL_JAVA_OPTS} can override
      * @param directory working directory of the process
      * @param settings each as {@code key=value}
      * @param logFile file to which the output is appended
      */
-    static ChildNode start(String mainClass, Path directory, List<String> settings, Path logFile)
+    static ChildNode start(
+            String mainClass,
+            List<String> tuning,
+            Path directory,
+            List<String> settings,
+            Path logFile)
             throws IOException {
         ProcessBuilder builder =
-                new ProcessBuilder(command(mainClass, directory, settings))
+                new ProcessBuilder(command(mainClass, tuning, directory, settings))
                         .directory(directory.toFile())
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile.toFile()));
@@ -52,9 +58,11 @@ final class ChildNode {
         return new ChildNode(builder.start());
     }
 
-    private static List<String> command(String mainClass, Path directory, List<String> settings) {
+    private static List<String> command(
+            String mainClass, List<String> tuning, Path directory, List<String> settings) {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+        command.addAll(tuning);
         command.addAll(javaOptions());
         // Java unpacks native libraries there, and they remain when a node is killed.
         command.add("-Djava.io.tmpdir=" + directory.toAbsolutePath());

@@ -137,11 +137,13 @@ public final class DevClusterCommand implements Callable<Integer> {
         DevSecurity security = new DevSecurity(directory);
         secure |= Files.exists(security.profiles()); // a secured cluster stays secured
         if (!secure) {
-            return new LocalCluster(mainClass, directory, layout, sets, Credentials.NONE);
+            return new LocalCluster(
+                    mainClass, List.of(), directory, layout, sets, Credentials.NONE);
         }
         security.createUnlessPresent(layout.bootstrap());
         return new LocalCluster(
                 mainClass,
+                List.of(),
                 directory,
                 layout,
                 Stream.concat(security.settings().stream(), sets.stream()).toList(),

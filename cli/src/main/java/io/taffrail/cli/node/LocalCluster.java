@@ -30,7 +30,11 @@ public final class LocalCluster {
     private static final int SEARCHED_LINES = 100;
     private static final String STORE = "tier.store=";
 
+    /** Leaves out Java's second compiler, which takes the cores while several nodes start. */
+    private static final List<String> QUICK_START = List.of("-XX:TieredStopAtLevel=1");
+
     private final String mainClass;
+    private final List<String> tuning;
     private final Path directory;
     private final ClusterLayout layout;
     private final List<String> furtherSettings;
@@ -42,16 +46,19 @@ public final class LocalCluster {
      * Creates a cluster without starting it.
      *
      * @param mainClass program with the command {@code server}
+     * @param tuning options for the Java of every node
      * @param furtherSettings additional settings of every node, each as {@code key=value}
      */
     LocalCluster(
             String mainClass,
+            List<String> tuning,
             Path directory,
             ClusterLayout layout,
             List<String> furtherSettings,
             Credentials credentials) {
         this.credentials = credentials;
         this.mainClass = mainClass;
+        this.tuning = tuning;
         this.directory = directory.toAbsolutePath();
         this.layout = layout;
         this.furtherSettings = withSharedStore(furtherSettings, this.directory.resolve("tier"));
@@ -81,11 +88,15 @@ public final class LocalCluster {
         return shared;
     }
 
-    /** Creates a cluster of {@code nodes} nodes on free ports, without starting it. */
+    /**
+     * Creates a cluster of {@code nodes} nodes on free ports, without starting it. It is for a
+     * short visit, so its nodes trade their top speed for a quick start.
+     */
     public static LocalCluster onFreePorts(String mainClass, Path directory, int nodes)
             throws IOException {
         return new LocalCluster(
                 mainClass,
+                QUICK_START,
                 directory,
                 ClusterLayout.onFreePorts(nodes),
                 List.of(),
@@ -137,7 +148,9 @@ public final class LocalCluster {
         Files.createDirectories(directoryOf(node));
         List<String> settings = new ArrayList<>(furtherSettings);
         settings.addAll(layout.settingsOf(node, directoryOf(node).resolve("data")));
-        processes.set(node, ChildNode.start(mainClass, directoryOf(node), settings, logFile(node)));
+        processes.set(
+                node,
+                ChildNode.start(mainClass, tuning, directoryOf(node), settings, logFile(node)));
     }
 
     /** Waits until there is an active controller and all brokers are active. */

@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
                     + " and compares them. Then it kills a leader while records are being written,"
                     + " and shows that none is lost. The nodes run on free ports, with their data"
                     + " in a temporary directory, until Ctrl-C stops them and removes their data."
+                    + " They are tuned to start quickly, so use dev-cluster to measure speed."
         })
 public final class QuickstartCommand implements Callable<Integer> {
     /** Exit code of a process that was ended by Ctrl-C. */
