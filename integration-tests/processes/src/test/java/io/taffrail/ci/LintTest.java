@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.ci;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.taffrail.node.Command;
+import io.taffrail.node.Command.Outcome;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the suite {@code lint} with real Maven, on a module of the parent POM with a planted fault.
+ */
+@Tag("tools")
+class LintTest {
+    private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
+    private static final String POM =
+            """
+            <project>
+              <modelVersion>4.0.0</modelVersion>
+              <parent>
+                <groupId>io.taffrail</groupId>
+                <artifactId>taffrail</artifactId>
+                <version>%s</version>
+                <relativePath>%s</relativePath>
+              </parent>
+              <artifactId>planted</artifactId>
+            </project>
+            """;
+    private static final String SOURCE =
+            """
+            // SPDX-License-Identifier: Apache-2.0
+            package planted;
+
+            final class Planted {
+                %s
+            }
+            """;
+
+    @TempDir private Path module;
+
+    @BeforeEach
+    void makeModule() throws IOException {
+        Path parent = module.toRealPath().relativize(ROOT.toRealPath().resolve("pom.xml"));
+        Files.writeString(
+                module.resolve("pom.xml"),
+                POM.formatted(System.getProperty("taffrail.version"), parent));
+        Command.of("cp", "-R", ROOT.resolve(".mvn"), module).run().requireDone();
+    }
+
+    private void plant(String member) throws IOException {
+        Path folder = Files.createDirectories(module.resolve("src/main/java/planted"));
+        Files.writeString(folder.resolve("Planted.java"), SOURCE.formatted(member));
+    }
+
+    private Outcome compile(String suite) throws IOException {
+        return Command.of("mvn", "--batch-mode", "compile", "-Dsuite=" + suite).in(module).run();
+    }
+
+    @Test
+    void aWarningOfErrorProneFailsItAlsoInAClassThatIsCompiledAlready() throws IOException {
+        plant("private int neverRead;");
+        compile("").requireDone();
+
+        Outcome outcome = compile("lint");
+
+        assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(1);
+        assertThat(outcome.output()).contains("Planted.java", "[UnusedVariable]");
+    }
+
+    @Test
+    void aWrongFormatFailsIt() throws IOException {
+        assumeTrue(Runtime.version().feature() < 25, "the formatter does not run on this JDK");
+        plant("int  spaced;");
+
+        Outcome outcome = compile("lint");
+
+        assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(1);
+        assertThat(outcome.output()).contains("Planted.java", "format violations");
+    }
+}
