@@ -28,7 +28,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
 # Runs Maven, and returns its exit code or OUT_OF_TIME. Unless it passes, the files of its tests stay, and their reports
-# are copied beside the log.
+# are copied beside the log. The log ends with the output of `times`.
 #
 #   $1   value of SECONDS at which the time is up
 #   $2   file that receives a copy of the output
@@ -40,7 +40,10 @@ maven_until() {
   scratch=$(mktemp -d)
   chmod 755 "$scratch" # some tests run programs as another user
   set -m               # gives the job its own process group
-  (mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$log") </dev/null &
+  (
+    trap 'LC_ALL=C times >>"$log"' EXIT
+    mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$log"
+  ) </dev/null &
   job=$!
   set +m
   while kill -0 "$job" 2>/dev/null && ((SECONDS < deadline)); do
@@ -84,9 +87,19 @@ test_counts() {
     END { print all - failed - skipped, failed + 0, skipped + 0 }'
 }
 
-slowest_classes() {
-  class_reports | awk '/^Tests run:/ { gsub(/,/, "", $12); sub(/.*\./, "", $NF); printf "%7d s  %s\n", $12, $NF }' |
-    sort -rn | sed -n 1,5p
+# Prints the time of each class, the slowest first.
+class_times() {
+  class_reports | awk '/^Tests run:/ { gsub(/,/, "", $12); sub(/.*\./, "", $NF); printf "%7d s  %s\n", $12, $NF }' | sort -rn
+}
+
+# Prints the CPU seconds of the Maven with the log $1, and of all processes that it waited for.
+cpu_seconds() {
+  awk -F '[ms ]' '/^[0-9]+m[0-9.]+s [0-9]+m[0-9.]+s$/ { sum = 60 * $1 + $2 + 60 * $4 + $5 } END { print int(sum) }' "$1"
+}
+
+# Prints the seconds that all cores together have been idle, or 0 on systems other than Linux.
+idle_seconds() {
+  awk -v ticks="$(getconf CLK_TCK)" '$1 == "cpu" { print int(($5 + $6) / ticks) }' /proc/stat 2>/dev/null || echo 0
 }
 
 reasons_to_skip() {
@@ -95,6 +108,11 @@ reasons_to_skip() {
 
 failures() {
   class_reports | awk '/<<< (FAILURE|ERROR)!/ { left = 12 } left-- > 0 && lines++ < 80 { print substr($0, 1, 300) }'
+}
+
+# Prints what the compiler, the linters and other plugins found, from the log $1.
+build_errors() {
+  awk '/^\[(WARNING|ERROR)\] .*\.java/ || /^\[ERROR\] Failed to execute goal/ { if (!seen[$0]++ && lines++ < 20) print substr($0, 1, 300) }' "$1"
 }
 
 clock() {

@@ -9,10 +9,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the scripts in {@code .ci} with a fake Maven. */
 @Tag("tools")
@@ -25,6 +29,7 @@ class CiScriptsTest {
             """
             #!/usr/bin/env bash
             echo "$*" >>"$CALLS"
+            [[ $* != *-Dsuite=lint* || -n ${FAKES_LINT:-} ]] || exit 0
             reports=module/target/surefire-reports
             mkdir -p $reports
             passes() {
@@ -45,6 +50,16 @@ class CiScriptsTest {
     void copyScripts() throws IOException {
         Command.of("cp", "-R", "../../.ci", checkout).run().requireDone();
         write(".ci/tools.sh", "install_tools() { :; }");
+        write(".gitignore", "target/");
+        write("released-commit", "0000000");
+        Files.copy(Path.of("../../CONTRIBUTING.md"), checkout.resolve("CONTRIBUTING.md"));
+        Command.of("git", "init", "-q").in(checkout).run().requireDone();
+        commit();
+    }
+
+    private void commit() throws IOException {
+        String script = "git add -A && git -c user.name=a -c user.email=a@example.com commit -qm a";
+        Command.of("bash", "-c", script).in(checkout).run().requireDone();
     }
 
     private Path write(String file, String text) throws IOException {
@@ -63,6 +78,7 @@ class CiScriptsTest {
                 .with("PATH", programs + ":" + System.getenv("PATH"))
                 .with("CALLS", programs.resolve("calls").toString())
                 .with("TMPDIR", programs.toString())
+                .with("XDG_CACHE_HOME", programs.toString())
                 .run();
     }
 
@@ -90,15 +106,145 @@ class CiScriptsTest {
     void theRunHasVerifyAndEverySuiteThatVerifyLeavesOut() throws IOException {
         assertThat(run(".ci/run", "passes OneIT").requireDone())
                 .contains("3 s  OneIT", "16 passed, 0 failed");
-        assertThat(calls().get(0)).endsWith(" verify");
-        List<String> suites =
-                calls().stream()
-                        .skip(1)
-                        .map(call -> call.replaceAll(".*-Dsuite=(\\w+).*", "$1"))
-                        .toList();
-        assertThat(Path.of("../../pom.xml"))
-                .content()
-                .contains("<test.excluded.groups>" + String.join(",", suites) + ",soak,fuzz<");
+        assertThat(suitesThatRan()).containsExactlyInAnyOrderElementsOf(allSuites());
+        assertThat(suitesThatRan()).startsWith("verify");
+        assertThat(checkout.resolve("target/ci/seeds-classes.txt")).content().contains("OneIT");
+    }
+
+    /** Returns "verify", "lint", and the tags that plain {@code mvn verify} leaves out. */
+    private static List<String> allSuites() throws IOException {
+        Matcher tags =
+                Pattern.compile("<test.excluded.groups>([a-z,]+),soak,fuzz<")
+                        .matcher(Files.readString(Path.of("../../pom.xml")));
+        assertThat(tags.find()).isTrue();
+        return List.of(("verify,lint," + tags.group(1)).split(","));
+    }
+
+    private List<String> suitesThatRan() throws IOException {
+        return calls().stream()
+                .map(call -> call.replaceAll(".*-Dsuite=(\\w+).*|.* (verify)$", "$1$2"))
+                .toList();
+    }
+
+    @Test
+    void aWarningOfTheLinterFailsTheRunAndIsShown() throws IOException {
+        String warning = "[WARNING] /a/Planted.java:[3,9] [UnusedVariable] never read";
+        String maven =
+                "if [[ $* == *lint* ]]; then echo '%s'; exit 1; fi; passes OneIT"
+                        .formatted(warning);
+        Outcome outcome = run("FAKES_LINT=yes .ci/run", maven);
+        assertThat(outcome.exitCode()).isEqualTo(1);
+        assertThat(outcome.output()).contains("lint: FAILED", warning, "seeds: passed");
+    }
+
+    /** Each fake waits for the other, so the run ends only if both run at once. */
+    @Test
+    void theSecondLaneRunsBesideTheOtherSuitesInACopyAtALowerPriority() throws IOException {
+        String maven =
+                """
+                [[ $* == *seeds* ]] && me=seeds other=faults || me=faults other=seeds
+                echo "$PWD $(ps -o cls=,nice= -p $$ | xargs)" >"$CALLS.$me"
+                until [[ -e $CALLS.$other ]]; do sleep 0.1; done
+                passes OneIT
+                """;
+        assertThat(run(".ci/run faults seeds", maven).requireDone()).contains("4 passed, 0 failed");
+
+        String[] first = Files.readString(programs.resolve("calls.faults")).strip().split(" ", 2);
+        String[] second = Files.readString(programs.resolve("calls.seeds")).strip().split(" ", 2);
+        assertThat(Path.of(first[0])).isEqualTo(checkout.toRealPath());
+        assertThat(Path.of(second[0])).isNotEqualTo(Path.of(first[0])).doesNotExist();
+        assertThat(second[1]).matches("IDL.*|.* 19");
+    }
+
+    @Test
+    void theSecondLaneBuildsTheLatestRelease() throws IOException {
+        write("pom.xml", "");
+        Path launcher = write("bin/taffrail", "#!/bin/sh\necho \"$0 $1\" >\"$CALLS.release\"");
+        assertThat(launcher.toFile().setExecutable(true)).isTrue();
+        commit();
+
+        run("git rev-parse HEAD >released-commit && .ci/run upgrade lint", "passes OneIT")
+                .requireDone();
+
+        String commit = Files.readString(checkout.resolve("released-commit")).strip();
+        assertThat(programs.resolve("calls.release"))
+                .hasContent(programs + "/taffrail/released-" + commit + "/bin/taffrail version");
+    }
+
+    @Test
+    void aFailureOfVerifyEndsTheRun() throws IOException {
+        assertThat(run(".ci/run", "fails OneTest wrong").exitCode()).isEqualTo(1);
+        assertThat(suitesThatRan()).containsExactly("verify");
+    }
+
+    @Test
+    void aStoppedRunEndsItsSecondLane() throws IOException {
+        String maven = "[[ $* != *seeds* ]] || echo $$ >\"$CALLS.pid\"; exec sleep 1000";
+        String stop = "until [[ -s $CALLS.pid ]]; do sleep 0.1; done; kill $!; wait $!";
+
+        assertThat(run(".ci/run faults seeds & " + stop, maven).exitCode()).isEqualTo(143);
+
+        String pid = Files.readString(programs.resolve("calls.pid")).strip();
+        assertThat(Command.of("ps", "-o", "stat=", "-p", pid).run().output().strip())
+                .matches("|Z.*");
+    }
+
+    @Test
+    void theRunFailsTheSecondLaneAtItsTimeLimit() throws IOException {
+        write(".ci/suites", "faults 1 min\nseeds 0 min\n");
+        Outcome outcome =
+                run(".ci/run faults seeds", "[[ $* != *seeds* ]] || sleep 1000; passes A");
+        assertThat(outcome.exitCode()).isEqualTo(1);
+        assertThat(outcome.output()).contains("faults: passed", "seeds: FAILED at the time limit");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "docs/internals/format.md, ''",
+        "clients/python/src/taffrail/a.py, clients",
+        "deploy/helm/a b.yaml, tools",
+        "log-store/src/main/java/A.java, processes upgrade faults seeds",
+        "broker-node/src/main/java/broker/fetch/A.java, processes clients faults seeds",
+        "broker-node/src/main/java/broker/tier/A.java, processes faults tier seeds",
+        "cli/src/test/java/TaggedIT.java, faults",
+        "module/src/test/java/Helper.java, faults tier",
+        "cli/pom.xml, processes clients tools upgrade faults tier seeds",
+        "unknown/file, processes clients tools upgrade faults tier seeds"
+    })
+    void aChangeNeedsTheSuitesOfItsRows(String file, String suites) throws IOException {
+        write("module/src/test/java/OneIT.java", "@Tag(\"tier\")");
+        commit();
+        write(file, "@Tag(\"faults\")");
+        String script =
+                "source .ci/checkout.sh; suites_of_changes HEAD %s | cut -d ' ' -f 1 | xargs"
+                        .formatted(String.join(" ", allSuites().subList(2, allSuites().size())));
+
+        assertThat(run(script, "").requireDone().strip()).isEqualTo(suites);
+    }
+
+    @Test
+    void theRunOfChangesTestsACopyWithCommittedAndUncommittedChanges() throws IOException {
+        write("cli/A.java", "committed");
+        commit();
+        write("deploy/values.yaml", "uncommitted");
+        String maven =
+                "[[ $PWD != '%s' ]] && cat cli/A.java deploy/values.yaml && passes OneIT"
+                        .formatted(checkout.toRealPath());
+
+        assertThat(run(".ci/run changed HEAD~1", maven).requireDone())
+                .contains("processes, because of cli/A.java");
+
+        assertThat(suitesThatRan())
+                .containsExactlyInAnyOrder("verify", "lint", "processes", "tools");
+        assertThat(checkout.resolve("target/ci/tools.log")).exists();
+    }
+
+    @Test
+    void theRunOfChangesRefusesToTestNothing() throws IOException {
+        Outcome unchanged = run(".ci/run changed", "passes OneIT");
+        assertThat(unchanged.exitCode()).isEqualTo(2);
+        assertThat(unchanged.output()).contains("nothing has changed");
+        assertThat(run(".ci/run changed mian", "passes OneIT").exitCode()).isEqualTo(2);
     }
 
     @Test
@@ -179,11 +325,7 @@ class CiScriptsTest {
     }
 
     @Test
-    void theSoakRunsEachKindRenewsSeedsAndSaysHowToRepeatAFailure() throws IOException {
-        Path seeds = write("integration-tests/simulation/known-seeds.txt", "BUG 1");
-        write(
-                "integration-tests/simulation/src/test/java/BugsTest.java",
-                "KnownSeeds.ofThisBuild()");
+    void theSoakRunsEachKindAndSaysHowToRepeatAFailure() throws IOException {
         write("module/src/test/java/SeedsTest.java", "  @Tag(\"seeds\")");
         write("module/src/test/java/FuzzTest.java", "@Tag(\"fuzz\")");
         write("module/src/test/java/SomeTests.java", "@Tag(\"soak\")");
@@ -191,17 +333,14 @@ class CiScriptsTest {
         String maven =
                 """
                 case $* in
-                  *BugsTest*) echo 'BUG 2' >integration-tests/simulation/known-seeds.txt; passes BugsTest ;;
                   *LongIT*) fails LongIT '%s' ;;
                   *) passes OneTest ;;
                 esac
                 """
                         .formatted(FINDING);
-        String commit =
-                "git init -q && git -c user.name=a -c user.email=a@example.com commit -q --allow-empty -m a";
 
         // Bash continues to count from an inherited SECONDS.
-        Outcome outcome = run(commit + " && env SECONDS=50 .ci/soak 1", maven);
+        Outcome outcome = run("env SECONDS=50 .ci/soak 1", maven);
 
         assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(1);
         String failed =
@@ -212,6 +351,5 @@ class CiScriptsTest {
                         "FuzzTest -Dsuite=fuzz ... passed",
                         FINDING,
                         "Repeat it with: mvn " + failed.substring(failed.indexOf("verify")));
-        assertThat(seeds).hasContent("BUG 2");
     }
 }
