@@ -136,7 +136,7 @@
 
   <profiles>
     <profile>
-      <!-- Outside of suites, only one test starts a cluster, so two classes can run at once. -->
+      <!-- Outside of suites, only one test starts a cluster, and the others often wait for their node. -->
       <id>plain</id>
       <activation>
         <property>
@@ -144,7 +144,7 @@
         </property>
       </activation>
       <properties>
-        <test.forks>2</test.forks>
+        <test.forks>3</test.forks>
       </properties>
     </profile>
   </profiles>
