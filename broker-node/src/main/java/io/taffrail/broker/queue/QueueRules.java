@@ -9,6 +9,7 @@ import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.group.DeadTopics;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -80,7 +81,7 @@ final class QueueRules {
     /** Checks settings, and fills in their defaults. */
     static QueueSettings toModel(String queue, io.taffrail.api.v1.QueueSettings asked)
             throws RefusedException {
-        String deadTopic = QueueSettings.deadTopicOf(queue, asked.getDeadTopic());
+        String deadTopic = DeadTopics.of(queue, asked.getDeadTopic());
         checkTopic(asked.getTopic(), "settings.topic");
         checkTopic(deadTopic, "settings.dead_topic");
         require(

@@ -45,6 +45,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.group.DeadTopics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -180,9 +181,7 @@ final class MethodTable {
      * writes one.
      */
     private static List<Permission> putQueue(PutQueueRequest request, MetadataImage image) {
-        String dead =
-                io.taffrail.broker.task.QueueSettings.deadTopicOf(
-                        request.getQueue(), request.getSettings().getDeadTopic());
+        String dead = DeadTopics.of(request.getQueue(), request.getSettings().getDeadTopic());
         return Stream.of(
                         group(ALTER, request.getQueue()),
                         topic(READ, request.getSettings().getTopic()),

@@ -25,11 +25,6 @@ public record QueueSettings(
         long delayMs,
         int maxOpen) {
 
-    /** Returns the dead topic that a request names, or the default for an empty name. */
-    public static String deadTopicOf(String queue, String named) {
-        return named.isEmpty() ? queue + ".dead" : named;
-    }
-
     /** Returns whether a task may be tried again after this many attempts. */
     boolean allowsMoreThan(int attempts) {
         return maxAttempts.isEmpty() || attempts < maxAttempts.getAsInt();

@@ -5,6 +5,7 @@ import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.config.TopicSetting;
+import io.taffrail.model.group.DeadTopics;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,7 +30,7 @@ final class QueueCheck {
             QueueSettings queue =
                     at.value()
                             .over(queues.getOrDefault(name, QueueSettings.of(at.value().topic())));
-            String dead = queue.deadTopic().isEmpty() ? name + ".dead" : queue.deadTopic();
+            String dead = DeadTopics.of(name, queue.deadTopic());
             String other = ownersOfDeadTopics.put(dead, name);
             if (other != null) {
                 throw new Mistake(
