@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.MethodCallTarget;
+import com.tngtech.archunit.core.domain.InstanceofCheck;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -20,6 +21,7 @@ import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.core.importer.Location;
 import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
+import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.client.TaffrailClient;
@@ -35,6 +37,8 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
@@ -114,7 +118,8 @@ class ArchitectureTest {
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("cli")
                     .mayOnlyAccessLayers(
-                            "model", "store", "tier", "client", "broker", "console", "gateway")
+                            "model", "store", "tier", "api", "client", "broker", "console",
+                            "gateway")
                     .whereLayer("gateway")
                     .mayOnlyAccessLayers("model", "api")
                     .whereLayer("console")
@@ -304,7 +309,9 @@ class ArchitectureTest {
                     .should()
                     .dependOnClassesThat(
                             DescribedPredicate.describe(
-                                    "are of protobuf or gRPC", ArchitectureTest::isOfTheWire));
+                                            "are of protobuf or gRPC",
+                                            ArchitectureTest::isOfTheWire)
+                                    .and(resideOutsideOfPackages("io.taffrail.api.transport")));
 
     @ArchTest
     static final ArchRule THE_PARTS_OF_THE_CLIENT_DO_NOT_KNOW_WHAT_CREATES_THEM =
@@ -459,6 +466,25 @@ class ArchitectureTest {
                     .callMethod(System.class, "nanoTime")
                     .because(
                             "what they compute depends on what they are given, and on nothing else");
+
+    @ArchTest
+    static final ArchRule ONLY_FUTURES_UNWRAPS_THE_FAILURE_OF_A_FUTURE =
+            noClasses()
+                    .that()
+                    .doNotBelongToAnyOf(Futures.class)
+                    .and()
+                    .doNotHaveSimpleName("Attempts") // looks for the wrapper itself
+                    .should(
+                            ArchCondition.from(
+                                    DescribedPredicate.describe(
+                                            "test for the wrappers of futures",
+                                            ArchitectureTest::testsForWrappers)));
+
+    private static boolean testsForWrappers(JavaClass type) {
+        return type.getInstanceofChecks().stream()
+                .map(InstanceofCheck::getRawType)
+                .anyMatch(belongToAnyOf(CompletionException.class, ExecutionException.class));
+    }
 
     @ArchTest
     static final ArchRule ONLY_FILES_TOUCHES_THE_FILE_SYSTEM =
