@@ -64,7 +64,7 @@ maven_until() {
 # Prints "MODULE CLASS" for the test classes that match the pattern $1, or that include tests named *Tests which do.
 classes_matching() {
   local parts
-  parts=$(files_matching "$1" --include='*Tests.java' | sed 's#.*/\(.*\)\.java#|(implements|extends|,) \1#' | tr -d '\n')
+  parts=$(files_matching "$1" --include='*Tests.java' | sed 's#.*/\(.*\)\.java#|(implements|extends|,|^ +) \1#' | tr -d '\n')
   files_matching "$1$parts" --include='*Test.java' --include='*IT.java' | sed 's#^\./##; s#/src/test/.*/\(.*\)\.java# \1#' | sort
 }
 
