@@ -18,7 +18,8 @@ public final class Distribution {
         Path archive =
                 TARGET.resolve("taffrail-" + System.getProperty("taffrail.version") + ".tar.gz");
         if (!Files.exists(archive)) {
-            throw Prerequisites.missing("dist/target contains no package: mvn package builds it");
+            throw Prerequisites.missing(
+                    "dist/target contains no package: mvn package -DskipTests builds it");
         }
         Command.of("tar", "-xzf", archive).in(parent).run().requireDone();
         try (Stream<Path> unpacked = Files.list(parent)) {

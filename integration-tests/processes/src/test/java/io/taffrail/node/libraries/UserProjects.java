@@ -123,7 +123,7 @@ final class UserProjects {
             String home = FOLDERS.getOrDefault(module, module);
             Path jar = ROOT.resolve(Path.of(home, "target", module + "-" + VERSION + ".jar"));
             if (!Files.exists(jar)) {
-                throw Prerequisites.missing(jar + " is not built: run mvn verify");
+                throw Prerequisites.missing(jar + " is not built: run mvn package -DskipTests");
             }
             entries.add(jar.toString());
         }
