@@ -13,7 +13,7 @@
   <description>The server process: serves partitions, follows the cluster metadata</description>
 
   <properties>
-    <test.forks>4</test.forks>
+    <test.forks>3</test.forks>
   </properties>
 
   <dependencies>

@@ -13,10 +13,6 @@
   <name>Taffrail: client</name>
   <description>Java client: producer, consumer, admin</description>
 
-  <properties>
-    <test.forks>2</test.forks>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>

@@ -18,6 +18,7 @@ final class JavaCommand {
         options.add("-XX:+UseSerialGC");
         options.add("-XX:TieredStopAtLevel=1");
         options.add("-Xmn32m"); // each page of a larger one costs a page fault
+        options.add("-XX:MetaspaceSize=128m"); // else loading classes causes full collections
         options.add("-XX:+UnlockDiagnosticVMOptions");
         options.add("-XX:-BytecodeVerificationRemote");
         return List.copyOf(options);
