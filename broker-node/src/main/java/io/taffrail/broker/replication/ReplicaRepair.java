@@ -37,16 +37,15 @@ final class ReplicaRepair {
     boolean isDue(LocalReplica replica) {
         ReplicaFault fault = replica.health().fault();
         PartitionEntry entry = replica.entry();
-        if (fault == ReplicaFault.NONE
-                || replica.health().keepsFiles()
-                || entry.leader().isEmpty()) {
+        if (fault == ReplicaFault.NONE) {
             return false;
         }
         boolean recorded =
                 entry.replicaOn(brokerId).map(ReplicaEntry::fault).orElse(fault) == fault;
-        if (!recorded && (fault == ReplicaFault.CORRUPT || !entry.isLedBy(brokerId))) {
-            // A leader that was suspect does not repeat that: since its election, its log is the
-            // valid one.
+        // Only a follower repeats a suspicion: since its election, a leader's log is the valid one.
+        boolean follows = entry.leader().isPresent() && !entry.isLedBy(brokerId);
+        boolean isMissing = fault == ReplicaFault.LOST && replica.log().isEmpty();
+        if (!recorded && (fault == ReplicaFault.CORRUPT || isMissing || follows)) {
             replica.health().reportAgain();
         }
         return recorded && isPossible(replica);

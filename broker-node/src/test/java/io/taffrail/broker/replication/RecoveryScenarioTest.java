@@ -7,11 +7,15 @@ import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.model.TopicPartition;
+import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -270,8 +274,67 @@ class RecoveryScenarioTest {
         ReplicationScript script = committed("a", "b", "c");
         damageIsFound(script, 2);
         script.elect(2, 1, 2);
-        var reports = script.broker(2).reports();
-        assertThat(fault(script, 2)).isEqualTo(ReplicaFault.CORRUPT);
+        assertReportedInThisEpoch(script, 2, ReplicaFault.CORRUPT);
+    }
+
+    /** P19: otherwise the replica would be elected as if it were sound. */
+    @Test
+    void p19DamageThatWasNotRecordedIsReportedAgainWithoutALeader() throws IOException {
+        ReplicationScript script = committed("a", "b", "c");
+        damageIsFound(script, 2);
+        script.loseLeader();
+        assertReportedInThisEpoch(script, 2, ReplicaFault.CORRUPT);
+    }
+
+    /** P19: otherwise the partition would keep a leader without a log. */
+    @Test
+    void p19ALostLogThatWasNotRecordedIsReportedAgainByALeader() throws IOException {
+        ReplicationScript script = committed("a");
+        script.invariants().mayLose();
+        Path directory = script.broker(2).log().directory();
+        script.powerCut(2);
+        for (Path file : script.broker(2).disk().list(directory)) {
+            script.broker(2).disk().deleteQuietly(file);
+        }
+        script.start(2);
+        script.elect(2, 1, 2);
+        assertReportedInThisEpoch(script, 2, ReplicaFault.LOST);
+    }
+
+    @Test
+    void p19ALogInANewerFormatThatWasNotRecordedIsReportedAgain() throws IOException {
+        ReplicationScript script = committed("a");
+        TopicPartition partition = script.broker(2).log().partition();
+        Path file = script.broker(2).logFile();
+        script.powerCut(2);
+        giveFirstEntryANewerFormat(script.broker(2).disk(), file, partition);
+        script.start(2);
+        assertThat(script.broker(2).local().health().keepsFiles()).isTrue();
+        script.elect(1, 1, 2);
+        assertReportedInThisEpoch(script, 2, ReplicaFault.CORRUPT);
+    }
+
+    private static void giveFirstEntryANewerFormat(
+            SimulatedDisk disk, Path file, TopicPartition owner) {
+        byte[] before = disk.contents(file);
+        ByteBuffer after = ByteBuffer.wrap(before.clone()).order(ByteOrder.LITTLE_ENDIAN);
+        after.put(RecordBatchLayout.FLAGS_POSITION, (byte) RecordBatchLayout.FLAG_EXTENDED_HEADER);
+        after.putInt(RecordBatchLayout.CRC_POSITION, RecordBatchLayout.computeBodyCrc(after, 0));
+        after.putInt(
+                RecordBatchLayout.PLACEMENT_CRC_POSITION,
+                RecordBatchLayout.computePlacementCrc(
+                        after, 0, owner.topicId(), owner.partition()));
+        for (int bit = 0; bit < 8 * before.length; bit++) {
+            if ((((before[bit / 8] ^ after.get(bit / 8)) >> (bit % 8)) & 1) == 1) {
+                disk.flipBit(file, bit / 8, bit % 8);
+            }
+        }
+    }
+
+    private static void assertReportedInThisEpoch(
+            ReplicationScript script, int id, ReplicaFault fault) {
+        assertThat(fault(script, id)).isEqualTo(fault);
+        var reports = script.broker(id).reports();
         assertThat(reports.get(reports.size() - 1).leaderEpoch())
                 .isEqualTo(script.entry().leaderEpoch());
     }

@@ -130,6 +130,11 @@ final class ReplicationScript {
         tell(controller.elect(leader, List.of(isr)));
     }
 
+    /** Begins an epoch without a leader. */
+    void loseLeader() throws IOException {
+        tell(controller.loseLeader());
+    }
+
     /** Elects a leader that may lack committed records. It is alone in the ISR of a new epoch. */
     void electUncleanly(int leader) throws IOException {
         tell(controller.electUncleanly(leader));

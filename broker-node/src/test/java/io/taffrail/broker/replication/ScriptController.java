@@ -116,6 +116,12 @@ final class ScriptController {
         return changed();
     }
 
+    List<MetadataChange> loseLeader() {
+        leader = OptionalInt.empty();
+        leaderEpoch++;
+        return changed();
+    }
+
     List<MetadataChange> electUncleanly(int newLeader) {
         uncleanEpoch = leaderEpoch + 1;
         return elect(newLeader, List.of(newLeader));
