@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
@@ -73,8 +74,12 @@ public record Failure(
     private static final Pattern EXPIRED =
             Pattern.compile("CallOptions deadline exceeded after (\\d+\\.\\d)");
 
-    /** gRPC's message about the calls of a channel that {@link BrokerChannels} has closed. */
-    private static final String ABANDONED = "Channel shutdownNow invoked";
+    /**
+     * gRPC's messages about the calls of a channel that {@link BrokerChannels} has closed: after
+     * their start, and before it.
+     */
+    private static final Set<String> ABANDONED =
+            Set.of("Channel shutdownNow invoked", "Channel is forcefully shutdown");
 
     private Failure(
             Status.Code code,
@@ -200,7 +205,7 @@ public record Failure(
                     + status.getDescription().substring(NO_METHOD.length())
                     + ": it is older than this client, or this is not the port of a node's API";
         }
-        if (ABANDONED.equals(status.getDescription())) {
+        if (ABANDONED.contains(String.valueOf(status.getDescription()))) {
             return "connecting took too long, or the client was closed";
         }
         Matcher expired = EXPIRED.matcher(String.valueOf(status.getDescription()));

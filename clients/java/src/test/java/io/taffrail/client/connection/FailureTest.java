@@ -49,6 +49,15 @@ class FailureTest {
         }
     }
 
+    /** gRPC ends a call in this way if the channel has not started it yet. */
+    @Test
+    void aCallThatWasAbandonedBeforeItsStartIsExplained() {
+        Status status = Status.CANCELLED.withDescription("Channel is forcefully shutdown");
+
+        assertThat(Failure.of(status, null, new HostPort("broker", 9650)).message())
+                .isEqualTo("connecting took too long, or the client was closed");
+    }
+
     @Test
     void anExpiredDeadlineIsExplained() {
         Status status =
