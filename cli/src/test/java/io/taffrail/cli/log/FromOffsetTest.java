@@ -74,7 +74,8 @@ class FromOffsetTest {
 
     @Test
     void aBatchInANewerFormatCountsUpToItsLastOffset() throws IOException {
-        ByteBuffer bytes = firstSegment();
+        byte[] file = Files.readAllBytes(segments.get(0));
+        ByteBuffer bytes = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
         long end = RecordBatchLayout.endOffset(bytes, 0);
         TopicPartition owner = LogDirectories.partitionOf(new NioFileSystem(), log).orElseThrow();
         bytes.put(RecordBatchLayout.FLAGS_POSITION, (byte) RecordBatchLayout.FLAG_EXTENDED_HEADER);
@@ -83,7 +84,7 @@ class FromOffsetTest {
                 RecordBatchLayout.PLACEMENT_CRC_POSITION,
                 RecordBatchLayout.computePlacementCrc(
                         bytes, 0, owner.topicId(), owner.partition()));
-        Files.write(segments.get(0), bytes.array());
+        Files.write(segments.get(0), file);
 
         assertThat(Cli.run("log", "dump", log).out()).contains("NEWER_FORMAT");
         assertFailFrom(0, 1, end - 1);
