@@ -9,7 +9,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BackoffTest {
-    private static final Backoff PAUSES = new Backoff(Duration.ofMillis(20), Duration.ofMillis(100));
+    private static final Backoff PAUSES =
+            new Backoff(Duration.ofMillis(20), Duration.ofMillis(100));
 
     @Test
     void pausesDoubleUpToTheLimit() {
