@@ -20,18 +20,42 @@ import io.taffrail.testsupport.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
-/** Opens the data directories that the released builds wrote. */
+/**
+ * Opens the data directories that the released builds wrote. Each case starts a node, so those of
+ * the earlier releases are in the suite {@code upgrade}.
+ */
 class ReleasedDataIT {
     @TempDir private Path folder;
 
+    static List<Release> earlierReleases() {
+        return Stream.of(Release.values()).filter(each -> each != Release.latest()).toList();
+    }
+
+    static List<Release> earlierReleasesWithGroups() {
+        return earlierReleases().stream().filter(Release::hasGroupsAndRules).toList();
+    }
+
+    @Test
+    void theLatestReleaseOpensWholeAndTakesNewRecords() throws Exception {
+        opensWholeAndTakesNewRecords(Release.latest());
+    }
+
+    @Test
+    void theLatestReleaseKeepsGroupsRulesAndQuotas() throws Exception {
+        keepsGroupsRulesAndQuotasAndEnforcesTheRules(Release.latest());
+    }
+
     @ParameterizedTest
-    @EnumSource
+    @MethodSource("earlierReleases")
+    @Tag("upgrade")
     void opensWholeAndTakesNewRecords(Release release) throws Exception {
         ReleasedData.unpack(release, folder.resolve("data"));
         IdempotentProducer producer = IdempotentProducer.read(release);
@@ -124,7 +148,8 @@ class ReleasedDataIT {
     }
 
     @ParameterizedTest
-    @EnumSource(from = "SECOND")
+    @MethodSource("earlierReleasesWithGroups")
+    @Tag("upgrade")
     void keepsGroupsRulesAndQuotasAndEnforcesTheRules(Release release) throws Exception {
         ReleasedData.unpack(release, folder.resolve("data"));
         try (SecuredNode node =
