@@ -33,6 +33,7 @@ final class ReplicaHealth {
     // Guarded by this
     private ReplicaFault fault = ReplicaFault.NONE;
     private boolean reported;
+    private int reportedEpoch; // leader epoch in the last report
     private boolean keepsFiles;
     private Optional<SalvageResult> salvage = Optional.empty();
 
@@ -106,6 +107,15 @@ final class ReplicaHealth {
         return fault;
     }
 
+    /**
+     * Returns whether the log is missing, and the report of that was for an earlier leader epoch.
+     */
+    synchronized boolean isMissingSinceAnEarlierEpoch() {
+        return fault == ReplicaFault.LOST
+                && log.get().isEmpty()
+                && reportedEpoch != entry.get().leaderEpoch();
+    }
+
     /** Returns whether the fault is one that only a repair ends. */
     synchronized boolean hasLostBytes() {
         return fault == ReplicaFault.CORRUPT || fault == ReplicaFault.LOST;
@@ -164,10 +174,11 @@ final class ReplicaHealth {
 
     private void send(ReplicaFault said) {
         PartitionLog opened = log.get().orElse(null);
+        reportedEpoch = entry.get().leaderEpoch();
         faults.reported(
                 new ReplicaFaults.Report(
                         partition,
-                        entry.get().leaderEpoch(),
+                        reportedEpoch,
                         said,
                         opened == null ? OptionalInt.empty() : opened.latestEpoch(),
                         opened == null ? 0 : opened.logEndOffset(),

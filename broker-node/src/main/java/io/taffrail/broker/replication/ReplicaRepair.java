@@ -44,7 +44,7 @@ final class ReplicaRepair {
                 entry.replicaOn(brokerId).map(ReplicaEntry::fault).orElse(fault) == fault;
         // Only a follower repeats a suspicion: since its election, a leader's log is the valid one.
         boolean follows = entry.leader().isPresent() && !entry.isLedBy(brokerId);
-        boolean isMissing = fault == ReplicaFault.LOST && replica.log().isEmpty();
+        boolean isMissing = replica.health().isMissingSinceAnEarlierEpoch();
         if (!recorded && (fault == ReplicaFault.CORRUPT || isMissing || follows)) {
             replica.health().reportAgain();
         }
