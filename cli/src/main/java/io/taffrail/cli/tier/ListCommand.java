@@ -51,7 +51,7 @@ final class ListCommand implements Callable<Integer> {
         try (StoreReader reader = store.open()) {
             Bucket.Contents contents = reader.contents();
             Map<TierId, String> unreadable = contents.unreadable();
-            List<StoredTopic> topics = reader.describe(contents.readable());
+            List<StoredTopic> topics = reader.describeAll(contents.readable(), this::noteGone);
             if (output.json()) {
                 printJson(contents, topics, unreadable);
             } else {
@@ -62,6 +62,14 @@ final class ListCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
+    }
+
+    private void noteGone(Bucket.Folder folder) {
+        streams.err()
+                .println(
+                        "the tier "
+                                + folder.tier().tierId()
+                                + " is not listed, because it was deleted or taken over meanwhile");
     }
 
     private static Table table(

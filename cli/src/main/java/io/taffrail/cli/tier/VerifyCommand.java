@@ -73,7 +73,7 @@ final class VerifyCommand implements Callable<Integer> {
                 }
             }
             for (Bucket.Folder folder : folders) {
-                StoredTopic stored = reader.describe(List.of(folder)).get(0);
+                StoredTopic stored = reader.describe(folder);
                 problems += report(stored, reader.check(stored));
             }
             if (problems > 0) {

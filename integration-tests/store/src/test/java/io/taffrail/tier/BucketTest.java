@@ -18,6 +18,7 @@ import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.RestoredManifest;
 import io.taffrail.tier.write.Sweep;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -150,6 +151,26 @@ class BucketTest {
 
         put(new ObjectName(NEXT, 1_000_000, 1));
         assertThat(PartitionCheck.run(store, place, 0).findings()).hasSize(1);
+    }
+
+    @Test
+    void aTierWhoseManifestsAreDeletedAfterItWasFoundIsAbsent() throws IOException {
+        uploadSegments(1);
+        Bucket bucket = new Bucket(store, Runnable::run);
+        Bucket.Folder found = bucket.contents().join().readable().get(0);
+        assertThat(bucket.describeIfPresent(found).join()).isPresent();
+
+        for (String key : store.keys()) {
+            if (key.contains("/manifests/")) {
+                store.delete(key);
+            }
+        }
+
+        assertThat(bucket.describeIfPresent(found).join()).isEmpty();
+        assertThat(bucket.describe(found))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("was deleted meanwhile");
     }
 
     private StoredTopic.Partition describe(TopicTier place) {

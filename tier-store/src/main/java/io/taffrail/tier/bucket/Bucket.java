@@ -136,24 +136,38 @@ public record Bucket(ObjectStore store, Executor threads) {
         return failure.getMessage();
     }
 
-    /** Reads the highest manifest of each partition. */
+    /** Reads the highest manifest of each partition. Fails if the tier is gone. */
     public CompletableFuture<StoredTopic> describe(Folder folder) {
+        return describeIfPresent(folder).thenApply(topic -> topic.orElseThrow(() -> gone(folder)));
+    }
+
+    private CompletionException gone(Folder folder) {
+        return new CompletionException(
+                new StoreException(
+                        StoreException.Kind.MISSING,
+                        "the tier %s in %s was deleted meanwhile"
+                                .formatted(folder.tier.tierId(), store.location())));
+    }
+
+    /**
+     * Reads the highest manifest of each partition. Returns empty if the tier has lost its
+     * manifests since it was found, because its topic was deleted or taken over.
+     */
+    public CompletableFuture<Optional<StoredTopic>> describeIfPresent(Folder folder) {
         return Lanes.map(
                         IntStream.range(0, folder.partitions).boxed().toList(),
                         partition -> summary(folder.tier, partition),
                         threads)
-                .thenCompose(
-                        summaries -> {
-                            TierTopic newest = newest(folder, summaries);
-                            return newest.getPartitionCount()
-                                            > folder.partitions // the sampled manifest was older
-                                    ? describe(
-                                            new Folder(
-                                                    folder.topic,
-                                                    folder.tier,
-                                                    newest.getPartitionCount()))
-                                    : CompletableFuture.completedFuture(topic(newest, summaries));
-                        });
+                .thenCompose(summaries -> complete(folder, summaries));
+    }
+
+    private CompletableFuture<Optional<StoredTopic>> complete(
+            Folder folder, List<Summary> summaries) {
+        Optional<TierTopic> newest = newest(summaries);
+        int partitions = newest.map(TierTopic::getPartitionCount).orElse(0);
+        return partitions > folder.partitions // the sampled manifest was older
+                ? describeIfPresent(new Folder(folder.topic, folder.tier, partitions))
+                : CompletableFuture.completedFuture(newest.map(each -> topic(each, summaries)));
     }
 
     private Summary summary(TopicTier tier, int partition) throws StoreException {
@@ -204,20 +218,11 @@ public record Bucket(ObjectStore store, Executor threads) {
         return new Summary(partition, TierTopic.getDefaultInstance(), -1);
     }
 
-    private TierTopic newest(Folder folder, List<Summary> summaries) {
+    private static Optional<TierTopic> newest(List<Summary> summaries) {
         return summaries.stream()
                 .filter(each -> each.metadataIndex >= 0)
                 .max(Comparator.comparingLong(Summary::metadataIndex))
-                .orElseThrow(
-                        () ->
-                                new CompletionException(
-                                        new StoreException(
-                                                StoreException.Kind.MISSING,
-                                                "the tier %s in %s was deleted meanwhile"
-                                                        .formatted(
-                                                                folder.tier.tierId(),
-                                                                store.location()))))
-                .topic;
+                .map(Summary::topic);
     }
 
     private static StoredTopic topic(TierTopic newest, List<Summary> summaries) {
