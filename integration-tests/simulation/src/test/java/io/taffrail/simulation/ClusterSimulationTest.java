@@ -38,7 +38,8 @@ final class ClusterSimulationTest {
      */
     @Test
     void checksWithTheLastDecisionOfAKilledController() {
-        SimCluster cluster = new SimCluster(1 + BuildSlice.of(SLICED_SEEDS), ONE_CONTROLLER);
+        long seed = Long.getLong("simulation.seed", 1L + BuildSlice.of(SLICED_SEEDS));
+        SimCluster cluster = new SimCluster(seed, ONE_CONTROLLER);
         requireNoneWrong(
                 wrong(
                         SimRun.of(

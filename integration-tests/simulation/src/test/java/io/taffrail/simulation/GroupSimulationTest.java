@@ -102,8 +102,13 @@ final class GroupSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void eachPlantedBugIsFoundAmongRandomFaults(GroupBug bug) {
-        SeedSearch.requireInSoak(
-                bug, seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight());
+        long found =
+                SeedSearch.requireInSoak(
+                        bug,
+                        SeedSearch.SOAK_CLUSTER_SEEDS,
+                        seed -> !run(seed, SimOptions.USUAL, bug, faults(bug)).isRight());
+        SimRun without = run(found, SimOptions.USUAL, GroupBug.NONE, faults(bug));
+        assertThat(without.wrong()).describedAs(without::report).isEmpty();
     }
 
     static SimRun runNarrow(long seed, GroupBug bug, GroupBug lookedFor) {

@@ -61,7 +61,8 @@ final class PlantedBugsSimulationTest {
     @MethodSource("withNarrowSetUp")
     @Tag("soak")
     void isConvictedAmongRandomFaults(PlantedBug bug) {
-        SeedSearch.requireInSoak(bug, seed -> random(bug).finds(seed, bug));
+        SeedSearch.requireInSoak(
+                bug, SeedSearch.SOAK_CLUSTER_SEEDS, seed -> random(bug).finds(seed, bug));
     }
 
     /** Tests that the faults which are chosen for a bug do not fail a correct cluster. */

@@ -19,8 +19,10 @@ public final class SeedSearch {
      */
     static final int CLUSTER_SEEDS = 30;
 
-    /** Limit in the soak. Random faults find the rarest bugs once in several hundred runs. */
-    private static final int SOAK_SEEDS = 10_000;
+    /**
+     * Limit for whole clusters in the soak, whose random faults find some bugs once in 200 runs.
+     */
+    static final int SOAK_CLUSTER_SEEDS = 1_500;
 
     private SeedSearch() {}
 
@@ -29,9 +31,12 @@ public final class SeedSearch {
         return require(bug, 1, lastSeed, finds);
     }
 
-    /** Searches the seeds of this build's slice, and fails the test if none finds the bug. */
-    public static void requireInSoak(Enum<?> bug, LongPredicate finds) {
-        require(bug, BuildSlice.firstSeed(), SOAK_SEEDS, finds);
+    /**
+     * Returns the first of {@code count} seeds of this build's slice that finds the bug, or fails
+     * the test.
+     */
+    public static long requireInSoak(Enum<?> bug, int count, LongPredicate finds) {
+        return require(bug, BuildSlice.firstSeed(), count, finds);
     }
 
     private static long require(Enum<?> bug, long first, int count, LongPredicate finds) {

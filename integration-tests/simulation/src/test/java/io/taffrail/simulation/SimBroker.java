@@ -15,6 +15,7 @@ import io.taffrail.broker.storage.StoppedDirectory;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.model.Futures;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -287,11 +288,16 @@ public final class SimBroker extends SimNode {
             steps = steps.thenCompose(before -> step.get());
         }
         var unused =
-                steps.thenRun(
-                        () -> {
-                            if (isUp() && lives() == life) {
+                steps.whenComplete(
+                        (none, thrown) -> {
+                            if (!isUp() || lives() != life) {
+                                return;
+                            }
+                            if (thrown == null) {
                                 kill();
                                 stopped.run();
+                            } else {
+                                world().failed(toString(), Futures.causeOf(thrown));
                             }
                         });
     }

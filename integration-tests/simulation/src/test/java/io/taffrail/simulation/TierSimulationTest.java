@@ -70,7 +70,10 @@ final class TierSimulationTest {
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsThePlantedBugAmongRandomFaults(TierBug bug) {
-        SeedSearch.requireInSoak(bug, seed -> !scenarioOf(bug).run(seed, bug).run().isRight());
+        SeedSearch.requireInSoak(
+                bug,
+                SeedSearch.SOAK_CLUSTER_SEEDS,
+                seed -> !scenarioOf(bug).run(seed, bug).run().isRight());
     }
 
     /** Returns a scenario in which most runs find the bug. */

@@ -78,7 +78,7 @@ final class TransactionHistoryTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     @Tag("soak")
     void anInvariantFindsThePlantedBugWithTheUsualOdds(TransactionBug bug) {
-        SeedSearch.requireInSoak(bug, seed -> isFoundWithTheUsualOdds(bug, seed));
+        SeedSearch.requireInSoak(bug, 10_000, seed -> isFoundWithTheUsualOdds(bug, seed));
     }
 
     private static boolean isFound(TransactionBug bug, long seed) {
