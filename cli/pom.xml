@@ -13,7 +13,7 @@
   <description>The taffrail command</description>
 
   <properties>
-    <test.forks>2</test.forks> <!-- these tests start processes and wait for them -->
+    <test.forks>3</test.forks> <!-- these tests start processes and wait for them -->
   </properties>
 
   <dependencies>
