@@ -3,7 +3,6 @@ package io.taffrail.broker.metadata;
 
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
-import io.taffrail.api.transport.Reconnection;
 import io.taffrail.broker.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
@@ -23,10 +22,9 @@ import java.util.stream.Collectors;
  */
 public final class ControllerChannels implements AutoCloseable {
     private final ChannelFactory factory;
-    private final Map<Integer, ManagedChannel> channels =
+    private final Map<Integer, ControllerRoute> routes =
             new TreeMap<>(); // also of former controllers
     private final SortedSet<Integer> controllers = new TreeSet<>();
-    private final Map<Integer, HostPort> addresses = new TreeMap<>();
     private OptionalInt active = OptionalInt.empty();
     private int turn;
     private boolean closed;
@@ -38,18 +36,20 @@ public final class ControllerChannels implements AutoCloseable {
      */
     public ControllerChannels(Map<Integer, HostPort> controllers, ChannelFactory factory) {
         this.factory = factory;
-        controllers.forEach(this::add);
+        controllers.forEach(
+                (id, address) -> routes.put(id, ControllerRoute.configured(address, factory)));
+        this.controllers.addAll(controllers.keySet());
     }
 
     private void add(int controllerId, HostPort address) {
-        channels.computeIfAbsent(controllerId, id -> factory.open(address));
-        addresses.putIfAbsent(controllerId, address);
+        routes.computeIfAbsent(controllerId, id -> ControllerRoute.learned(address, factory))
+                .isNamed(address);
         controllers.add(controllerId);
     }
 
     /** Returns a controller's id and address, for messages. */
     public synchronized String describe(int controllerId) {
-        return controllerId + " at " + addresses.get(controllerId);
+        return controllerId + " at " + routes.get(controllerId).address();
     }
 
     /** Returns the ids and addresses of all controllers, for messages. */
@@ -73,7 +73,8 @@ public final class ControllerChannels implements AutoCloseable {
 
     /** Returns the connection to a controller. If it is broken, it connects again at once. */
     public synchronized ManagedChannel channel(int controllerId) {
-        return Reconnection.prepare(channels.get(controllerId));
+        ManagedChannel channel = routes.get(controllerId).channel();
+        return closed ? channel.shutdownNow() : channel;
     }
 
     /** Returns a deadline for a call on one of these connections. */
@@ -98,6 +99,7 @@ public final class ControllerChannels implements AutoCloseable {
     /** Called when a controller answered as the active one. */
     public synchronized void isActive(int controllerId) {
         active = OptionalInt.of(controllerId);
+        routes.get(controllerId).reached(true);
     }
 
     /**
@@ -107,6 +109,9 @@ public final class ControllerChannels implements AutoCloseable {
      */
     public synchronized void isNotActive(int controllerId, Optional<LogFailure> said) {
         OptionalInt other = named(said);
+        // If the answer names the controller that was asked, another node may have its address now.
+        routes.get(controllerId)
+                .reached(said.isPresent() && !other.equals(OptionalInt.of(controllerId)));
         other.ifPresent(id -> learn(id, said));
         if (other.isPresent() && controllers.contains(other.getAsInt())) {
             active = other;
@@ -115,9 +120,9 @@ public final class ControllerChannels implements AutoCloseable {
         }
     }
 
-    /** Adds a controller that joined the group after this node was configured. */
+    /** Learns of a controller that has joined or moved since this node was configured. */
     private void learn(int controllerId, Optional<LogFailure> said) {
-        if (closed || controllers.contains(controllerId)) {
+        if (closed) {
             return;
         }
         said.map(failure -> failure.metadata().get("controller_address"))
@@ -135,6 +140,6 @@ public final class ControllerChannels implements AutoCloseable {
     @Override
     public synchronized void close() {
         closed = true;
-        channels.values().forEach(ManagedChannel::shutdownNow);
+        routes.values().forEach(ControllerRoute::close);
     }
 }
