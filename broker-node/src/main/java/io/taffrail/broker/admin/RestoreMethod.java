@@ -205,13 +205,19 @@ final class RestoreMethod {
                                                                                                 states))));
     }
 
+    private int stayingBrokers() {
+        long count =
+                view.image().brokers().stream().filter(each -> !each.decommissioning()).count();
+        return (int) Math.max(1, count);
+    }
+
     private TierTopic describe(RestoreTopicRequest request, StoredTopic source) {
         TierId tierId = new TierId(access.ids().get());
         int partitions = source.partitions().size();
         int replicas =
                 request.getReplicationFactor() > 0
                         ? request.getReplicationFactor()
-                        : Math.min(source.replicationFactor(), view.image().brokers().size());
+                        : Math.min(source.replicationFactor(), stayingBrokers());
         return TierTopic.newBuilder()
                 .setName(source.name())
                 .setPlace(

@@ -93,6 +93,12 @@ public final class FeatureLevel {
     /** Level with work queues, whose records are in {@code __groups}. */
     public static final int QUEUES = 4;
 
+    /**
+     * Level at which moves end although other replicas are down, a decommissioning changes moves
+     * that cannot end, and a cancellation restores the order of the replicas (P11).
+     */
+    public static final int ENDING_MOVES = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

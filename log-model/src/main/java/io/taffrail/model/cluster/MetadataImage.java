@@ -324,13 +324,13 @@ public final class MetadataImage {
 
     /**
      * Returns the replicas of a new topic. A configured 0 means three, or the number of brokers if
-     * there are fewer.
+     * there are fewer. Brokers that are being decommissioned do not count.
      */
     public int defaultReplicationFactor(int configured) {
         boolean countsAbsent = featureLevel() >= FeatureLevel.ABSENT_REPLICAS;
         long count =
                 brokers().stream()
-                        .filter(each -> each.active() || (countsAbsent && !each.decommissioning()))
+                        .filter(each -> !each.decommissioning() && (each.active() || countsAbsent))
                         .count();
         return configured > 0 ? configured : (int) Math.max(1, Math.min(3, count));
     }

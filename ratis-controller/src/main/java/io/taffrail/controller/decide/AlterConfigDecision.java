@@ -44,6 +44,10 @@ final class AlterConfigDecision {
             draft.add(new MetadataChange.TopicChanged(after));
             TierSwitch.follow(draft, after);
             apply(draft, after, rulesBefore);
+            if (draft.supports(FeatureLevel.ENDING_MOVES)
+                    && !draft.rules(after).minIsr().equals(rulesBefore.minIsr())) {
+                ReassignDecision.adoptReplicationFactor(draft, after.topicId());
+            }
         }
         return draft.accept(new Reply.Done());
     }

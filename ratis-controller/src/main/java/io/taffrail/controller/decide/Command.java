@@ -124,8 +124,17 @@ public sealed interface Command {
      * Start of moves off a broker that is being decommissioned.
      *
      * @param maxMoves maximum number of such moves in progress
+     * @param givenUp brokers for whose new replicas these moves wait no longer
      */
-    record DrainBroker(int brokerId, int maxMoves) implements Command {
+    record DrainBroker(int brokerId, int maxMoves, List<Integer> givenUp) implements Command {
+        public DrainBroker {
+            givenUp = List.copyOf(givenUp);
+        }
+
+        public DrainBroker(int brokerId, int maxMoves) {
+            this(brokerId, maxMoves, List.of());
+        }
+
         @Override
         public Decision decide(Draft draft) {
             return DrainDecision.decide(draft, this);

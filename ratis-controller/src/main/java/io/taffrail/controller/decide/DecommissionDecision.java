@@ -3,8 +3,12 @@ package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.Command.DecommissionBroker;
 import io.taffrail.controller.placement.ReplicaPlacer;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.LinkedHashSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Decision to start or cancel a broker's decommissioning. {@link DrainDecision} starts the moves
@@ -24,7 +28,9 @@ final class DecommissionDecision {
         if (broker.get().decommissioning() != leaves) {
             draft.put(broker.get().withDecommissioning(leaves));
         }
-        if (command.cancel()) {
+        // Without a decommissioning, moves off the broker are those of an operator.
+        if (command.cancel()
+                && (broker.get().decommissioning() || !draft.supports(FeatureLevel.ENDING_MOVES))) {
             cancelMovesOff(draft, brokerId);
         }
         return draft.accept(new Reply.Done());
@@ -33,6 +39,7 @@ final class DecommissionDecision {
     /** Cancels the moves off a broker. Moves whose added replicas are needed continue (P11). */
     private static void cancelMovesOff(Draft draft, int brokerId) {
         Moving moving = new Moving(draft, new ReplicaPlacer(draft.image()));
+        Set<TopicId> touched = new LinkedHashSet<>();
         draft.forEachReplicaOn(
                 brokerId,
                 (topic, partition, replica) -> {
@@ -40,7 +47,11 @@ final class DecommissionDecision {
                             && ReassignDecision.tooFewLeft(partition, partition.adding())
                                     .isEmpty()) {
                         moving.cancel(topic, partition);
+                        touched.add(topic.topicId());
                     }
                 });
+        if (draft.supports(FeatureLevel.ENDING_MOVES)) {
+            touched.forEach(topicId -> ReassignDecision.adoptReplicationFactor(draft, topicId));
+        }
     }
 }

@@ -118,7 +118,7 @@ final class Draft {
     }
 
     private void change(PartitionEntry before, TopicRules rules, Consumer<PartitionDraft> edit) {
-        PartitionDraft draft = new PartitionDraft(before, rules, supports(FeatureLevel.LOSSES));
+        PartitionDraft draft = new PartitionDraft(before, rules, image.featureLevel());
         edit.accept(draft);
         draft.settle(new Eligibility(image, ledger.slow()), ledger)
                 .ifPresent(after -> putPartition(before, after));
@@ -126,6 +126,12 @@ final class Draft {
 
     private void putPartition(PartitionEntry before, PartitionEntry partition) {
         add(new MetadataChange.PartitionChanged(partition));
+        if (before.moving() != partition.moving() && supports(FeatureLevel.ENDING_MOVES)) {
+            ledger =
+                    partition.moving()
+                            ? ledger.withFormerOrder(before)
+                            : ledger.withoutFormerOrder(before);
+        }
         for (ReplicaEntry replica : before.replicas()) {
             if (partition.replicaOn(replica.brokerId()).isEmpty()) {
                 ledger = ledger.withoutSuspect(before, replica.brokerId());

@@ -4,12 +4,15 @@ package io.taffrail.controller.decide;
 import io.taffrail.controller.decide.Command.DrainBroker;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.MoveObstacles;
 import io.taffrail.model.cluster.PartitionEntry;
-import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -44,7 +47,7 @@ public final class DrainDecision {
         draft.forEachReplicaOn(
                 command.brokerId(),
                 (topic, partition, replica) -> {
-                    if (partition.removing().contains(command.brokerId())) {
+                    if (takesATurn(partition)) {
                         underWay++;
                     }
                 });
@@ -52,46 +55,83 @@ public final class DrainDecision {
                 command.brokerId(), (topic, partition, replica) -> move(topic, partition));
     }
 
+    /** Returns whether a move counts towards the limit. Stalled ones must not block the others. */
+    private boolean takesATurn(PartitionEntry partition) {
+        return partition.removing().contains(command.brokerId())
+                && !(draft.supports(FeatureLevel.ENDING_MOVES)
+                        && MoveObstacles.isStalled(partition, draft.image()));
+    }
+
     private void move(TopicEntry topic, PartitionEntry partition) {
-        if (partition.moving() || underWay >= command.maxMoves()) {
+        if (underWay >= command.maxMoves()) {
             return;
         }
-        OptionalInt successor = successor(placer, partition, command.brokerId());
-        if (successor.isPresent()) {
+        Optional<List<Integer>> target = nextTarget(partition, command, draft.image(), placer);
+        if (target.isPresent()) {
             underWay++;
-            new Moving(draft, placer).moveTo(topic, partition, target(partition, successor));
+            new Moving(draft, placer).moveTo(topic, partition, target.get());
         }
+    }
+
+    /** Returns the assignment that a partition should get now, or empty if it has to wait. */
+    private static Optional<List<Integer>> nextTarget(
+            PartitionEntry partition,
+            DrainBroker command,
+            MetadataImage image,
+            ReplicaPlacer placer) {
+        int leaving = command.brokerId();
+        if (!partition.moving()) {
+            return replacing(leaving, partition, placer);
+        }
+        if (image.featureLevel() < FeatureLevel.ENDING_MOVES) {
+            return Optional.empty();
+        }
+        if (partition.removing().contains(leaving)) {
+            return MoveObstacles.awaitedBrokers(partition, image).stream()
+                    .filter(id -> partition.adding().contains(id) && command.givenUp().contains(id))
+                    .flatMap(id -> replacing(id, partition, placer).stream())
+                    .findFirst();
+        }
+        // Another move that makes progress ends first, so that each can be cancelled on its own.
+        return partition.adding().contains(leaving) || MoveObstacles.isStalled(partition, image)
+                ? replacing(leaving, partition, placer)
+                : Optional.empty();
     }
 
     /**
-     * Returns the assignment with the successor in the broker's place. Keeping the order keeps the
-     * preferred leaders spread as before.
+     * Returns the target with a successor in a broker's place, if there is one. Keeping the order
+     * keeps the preferred leaders spread as before.
      */
-    private List<Integer> target(PartitionEntry partition, OptionalInt successor) {
-        return partition.target().stream()
-                .map(id -> id == command.brokerId() ? successor.getAsInt() : id)
-                .toList();
-    }
-
-    private static OptionalInt successor(
-            ReplicaPlacer placer, PartitionEntry partition, int brokerId) {
-        return placer.successor(
-                partition.replicas().stream().map(ReplicaEntry::brokerId).toList(), brokerId);
+    private static Optional<List<Integer>> replacing(
+            int brokerId, PartitionEntry partition, ReplicaPlacer placer) {
+        if (partition.adding().contains(brokerId)
+                && ReassignDecision.tooFewLeft(partition, List.of(brokerId)).isPresent()) {
+            return Optional.empty();
+        }
+        List<Integer> target = partition.target();
+        OptionalInt successor = placer.successor(target, brokerId);
+        return successor.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        target.stream()
+                                .map(id -> id == brokerId ? successor.getAsInt() : id)
+                                .toList());
     }
 
     /**
      * Returns partitions that cannot leave a broker at present, because no other broker takes them
-     * or one of their target replicas is not available.
+     * or their move is stalled. A move that will get another target is not stuck.
      */
     public static List<PartitionEntry> stuck(ControllerState state, int brokerId, int atMost) {
         ReplicaPlacer placer = new ReplicaPlacer(state.image());
-        Eligibility eligibility = new Eligibility(state.image(), state.ledger().slow());
+        List<Integer> all = state.image().brokers().stream().map(BrokerEntry::brokerId).toList();
+        DrainBroker atLast = new DrainBroker(brokerId, atMost, all);
         List<PartitionEntry> stuck = new ArrayList<>();
         for (TopicImage topic : Draft.topics(state.image())) {
             for (PartitionEntry partition : topic.partitions()) {
                 if (stuck.size() < atMost
                         && partition.replicaOn(brokerId).isPresent()
-                        && isStuck(partition, brokerId, placer, eligibility)) {
+                        && isStuck(partition, atLast, state.image(), placer)) {
                     stuck.add(partition);
                 }
             }
@@ -100,11 +140,11 @@ public final class DrainDecision {
     }
 
     private static boolean isStuck(
-            PartitionEntry partition, int brokerId, ReplicaPlacer placer, Eligibility eligibility) {
-        if (partition.moving()) {
-            return partition.target().stream()
-                    .anyMatch(id -> !eligibility.serves(partition.replicaOn(id).orElseThrow()));
-        }
-        return successor(placer, partition, brokerId).isEmpty();
+            PartitionEntry partition,
+            DrainBroker command,
+            MetadataImage image,
+            ReplicaPlacer placer) {
+        boolean rests = !partition.moving() || MoveObstacles.isStalled(partition, image);
+        return rests && nextTarget(partition, command, image, placer).isEmpty();
     }
 }

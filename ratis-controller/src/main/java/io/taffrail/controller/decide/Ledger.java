@@ -8,6 +8,7 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
+import java.util.List;
 import java.util.Optional;
 import org.pcollections.HashTreePMap;
 import org.pcollections.HashTreePSet;
@@ -30,6 +31,8 @@ import org.pcollections.PSet;
  *     without them (P2)
  * @param suspects log ends of suspect members of partitions without a leader, until a leader is
  *     elected (P17)
+ * @param formerOrders brokers that moving partitions had before their move, the preferred leader
+ *     first. A cancellation restores this order (P11)
  */
 public record Ledger(
         long lastTimeMs,
@@ -38,7 +41,8 @@ public record Ledger(
         PMap<DirectoryId, Long> servedEpochs,
         PSet<DirectoryId> slow,
         PSet<DirectoryId> lost,
-        PMap<ReplicaKey, SuspectLog> suspects) {
+        PMap<ReplicaKey, SuspectLog> suspects,
+        PMap<PartitionKey, List<Integer>> formerOrders) {
     /** State before the first command. */
     public static final Ledger EMPTY =
             new Ledger(
@@ -48,7 +52,15 @@ public record Ledger(
                     HashTreePMap.empty(),
                     HashTreePSet.empty(),
                     HashTreePSet.empty(),
+                    HashTreePMap.empty(),
                     HashTreePMap.empty());
+
+    /** Key of a partition. */
+    public record PartitionKey(TopicId topicId, int partition) {
+        static PartitionKey of(PartitionEntry entry) {
+            return new PartitionKey(entry.topicId(), entry.partition());
+        }
+    }
 
     /** Key of a replica. */
     public record ReplicaKey(TopicId topicId, int partition, int brokerId) {}
@@ -56,15 +68,32 @@ public record Ledger(
     Ledger atLeast(long timeMs) {
         return timeMs <= lastTimeMs
                 ? this
-                : new Ledger(timeMs, nextProducerId, defaults, servedEpochs, slow, lost, suspects);
+                : new Ledger(
+                        timeMs,
+                        nextProducerId,
+                        defaults,
+                        servedEpochs,
+                        slow,
+                        lost,
+                        suspects,
+                        formerOrders);
     }
 
     Ledger withNextProducerId(long next) {
-        return new Ledger(lastTimeMs, next, defaults, servedEpochs, slow, lost, suspects);
+        return new Ledger(
+                lastTimeMs, next, defaults, servedEpochs, slow, lost, suspects, formerOrders);
     }
 
     Ledger withDefaults(TopicDefaults adopted) {
-        return new Ledger(lastTimeMs, nextProducerId, adopted, servedEpochs, slow, lost, suspects);
+        return new Ledger(
+                lastTimeMs,
+                nextProducerId,
+                adopted,
+                servedEpochs,
+                slow,
+                lost,
+                suspects,
+                formerOrders);
     }
 
     Ledger withServed(DirectoryId directory, long brokerEpoch) {
@@ -76,19 +105,34 @@ public record Ledger(
     }
 
     private Ledger withServed(PMap<DirectoryId, Long> served) {
-        return new Ledger(lastTimeMs, nextProducerId, defaults, served, slow, lost, suspects);
+        return new Ledger(
+                lastTimeMs, nextProducerId, defaults, served, slow, lost, suspects, formerOrders);
     }
 
     Ledger withSlow(DirectoryId directory, boolean slowNow) {
         PSet<DirectoryId> changed = slowNow ? slow.plus(directory) : slow.minus(directory);
         return new Ledger(
-                lastTimeMs, nextProducerId, defaults, servedEpochs, changed, lost, suspects);
+                lastTimeMs,
+                nextProducerId,
+                defaults,
+                servedEpochs,
+                changed,
+                lost,
+                suspects,
+                formerOrders);
     }
 
     Ledger withLost(DirectoryId directory, boolean lostNow) {
         PSet<DirectoryId> changed = lostNow ? lost.plus(directory) : lost.minus(directory);
         return new Ledger(
-                lastTimeMs, nextProducerId, defaults, servedEpochs, slow, changed, suspects);
+                lastTimeMs,
+                nextProducerId,
+                defaults,
+                servedEpochs,
+                slow,
+                changed,
+                suspects,
+                formerOrders);
     }
 
     Optional<SuspectLog> suspect(PartitionEntry partition, int brokerId) {
@@ -111,10 +155,10 @@ public record Ledger(
         return withSuspects(left);
     }
 
-    Ledger withoutSuspects(TopicImage topic) {
+    Ledger withoutTopic(TopicImage topic) {
         Ledger left = this;
         for (PartitionEntry partition : topic.partitions()) {
-            left = left.withoutSuspects(partition);
+            left = left.withoutSuspects(partition).withoutFormerOrder(partition);
         }
         return left;
     }
@@ -123,10 +167,35 @@ public record Ledger(
         return changed == suspects
                 ? this
                 : new Ledger(
-                        lastTimeMs, nextProducerId, defaults, servedEpochs, slow, lost, changed);
+                        lastTimeMs,
+                        nextProducerId,
+                        defaults,
+                        servedEpochs,
+                        slow,
+                        lost,
+                        changed,
+                        formerOrders);
     }
 
     private static ReplicaKey key(PartitionEntry partition, int brokerId) {
         return new ReplicaKey(partition.topicId(), partition.partition(), brokerId);
+    }
+
+    /** Returns an empty list for a move that began at a feature level without this record. */
+    List<Integer> formerOrder(PartitionEntry partition) {
+        return formerOrders.getOrDefault(PartitionKey.of(partition), List.of());
+    }
+
+    Ledger withFormerOrder(PartitionEntry before) {
+        return withFormerOrders(formerOrders.plus(PartitionKey.of(before), before.target()));
+    }
+
+    Ledger withoutFormerOrder(PartitionEntry partition) {
+        return withFormerOrders(formerOrders.minus(PartitionKey.of(partition)));
+    }
+
+    private Ledger withFormerOrders(PMap<PartitionKey, List<Integer>> changed) {
+        return new Ledger(
+                lastTimeMs, nextProducerId, defaults, servedEpochs, slow, lost, suspects, changed);
     }
 }

@@ -4,30 +4,47 @@ package io.taffrail.controller.decide;
 import io.taffrail.controller.decide.Command.PartitionSelector;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * Decisions on the throttle of moves, and lookups for commands that move replicas or leaderships.
  */
-final class MoveDecision {
+public final class MoveDecision {
     private MoveDecision() {}
 
     static Decision endThrottle(Draft draft) {
-        if (draft.image().moveThrottle().isPresent() && !isAnythingMoving(draft.image())) {
+        boolean needed =
+                isAnythingMoving(draft.image())
+                        || (draft.supports(FeatureLevel.ENDING_MOVES)
+                                && areMovesToCome(draft.image()));
+        if (draft.image().moveThrottle().isPresent() && !needed) {
             draft.add(new MetadataChange.MoveThrottleChanged(OptionalLong.empty()));
         }
         return draft.accept(new Reply.Done());
     }
 
+    /** Returns whether a broker that is being decommissioned still has replicas. */
+    public static boolean areMovesToCome(MetadataImage image) {
+        return image.brokers().stream()
+                .filter(BrokerEntry::decommissioning)
+                .map(BrokerEntry::brokerId)
+                .anyMatch(id -> partitions(image).anyMatch(each -> each.replicaOn(id).isPresent()));
+    }
+
     private static boolean isAnythingMoving(MetadataImage image) {
-        return image.topicIdsByName().values().stream()
-                .flatMap(id -> image.topic(id).orElseThrow().partitions().stream())
-                .anyMatch(PartitionEntry::moving);
+        return partitions(image).anyMatch(PartitionEntry::moving);
+    }
+
+    private static Stream<PartitionEntry> partitions(MetadataImage image) {
+        return Draft.topics(image).stream().flatMap(topic -> topic.partitions().stream());
     }
 
     static void throttle(Draft draft, OptionalLong asked) {

@@ -21,7 +21,8 @@ record Moving(Draft draft, ReplicaPlacer placer) {
     }
 
     void cancel(TopicEntry topic, PartitionEntry partition) {
-        draft.change(topic, partition, PartitionDraft::cancelMove);
+        List<Integer> formerOrder = draft.ledger().formerOrder(partition);
+        draft.change(topic, partition, change -> change.cancelMove(formerOrder));
     }
 
     /**

@@ -2,6 +2,7 @@
 package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.LeaderElection.Winner;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.cluster.ReplicaEntry;
@@ -9,6 +10,7 @@ import io.taffrail.model.cluster.ReplicaFault;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -26,7 +28,7 @@ import java.util.function.UnaryOperator;
 final class PartitionDraft {
     private final PartitionEntry from;
     private final TopicRules rules;
-    private final boolean marksLosses;
+    private final int featureLevel;
     private final Set<Integer> isr;
     private final Set<Integer> withoutClaim = new TreeSet<>();
     private List<ReplicaEntry> replicas;
@@ -41,7 +43,7 @@ final class PartitionDraft {
     private Optional<PossibleLoss> loss;
     private Optional<Winner> chosen = Optional.empty();
 
-    PartitionDraft(PartitionEntry from, TopicRules rules, boolean marksLosses) {
+    PartitionDraft(PartitionEntry from, TopicRules rules, int featureLevel) {
         this.from = from;
         this.rules = rules;
         this.isr = new LinkedHashSet<>(from.isr());
@@ -49,7 +51,7 @@ final class PartitionDraft {
         this.adding = from.adding();
         this.removing = from.removing();
         this.recovering = from.recovering();
-        this.marksLosses = marksLosses;
+        this.featureLevel = featureLevel;
         this.loss = from.loss();
     }
 
@@ -96,9 +98,19 @@ final class PartitionDraft {
         replicas.addAll(leaving);
     }
 
-    /** Cancels the move and removes the replicas that it added. */
-    void cancelMove() {
+    /**
+     * Cancels the move and removes the replicas that it added.
+     *
+     * @param formerOrder brokers before the move; if empty, the replicas keep their present order
+     */
+    void cancelMove(List<Integer> formerOrder) {
         drop(adding);
+        replicas =
+                replicas.stream()
+                        .sorted(
+                                Comparator.comparingInt(
+                                        each -> formerOrder.indexOf(each.brokerId())))
+                        .toList();
         adding = List.of();
         removing = List.of();
     }
@@ -112,21 +124,36 @@ final class PartitionDraft {
     }
 
     /**
-     * Completes the move once all target replicas are in sync (P11). The election follows. The move
-     * continues while the leader recovers from an unclean election, because the leaving replicas
-     * may have records that the leader lacks.
+     * Completes the move once enough target replicas are in sync (P11). The election follows. The
+     * move continues while the leader recovers from an unclean election, because the leaving
+     * replicas may have records that the leader lacks.
      */
     private void completeMove() {
-        boolean allInSync =
-                replicas.stream()
-                        .map(ReplicaEntry::brokerId)
-                        .filter(id -> !removing.contains(id))
-                        .allMatch(isr::contains);
-        if (allInSync && !recovering) {
+        if (isTargetReady() && !recovering) {
             drop(removing);
             adding = List.of();
             removing = List.of();
         }
+    }
+
+    /**
+     * Returns whether the target can do without the leaving replicas. With broker 3 dead, a move
+     * from 1,2,3 to 4,2,3 ends when 4 is in sync: two replicas were in sync before it, and two are
+     * after it. A move that lowers the number of replicas has no such guarantee, so it waits for
+     * all.
+     */
+    private boolean isTargetReady() {
+        List<Integer> target =
+                replicas.stream()
+                        .map(ReplicaEntry::brokerId)
+                        .filter(id -> !removing.contains(id))
+                        .toList();
+        long inSync = target.stream().filter(isr::contains).count();
+        return inSync == target.size()
+                || (featureLevel >= FeatureLevel.ENDING_MOVES
+                        && adding.size() >= removing.size()
+                        && isr.containsAll(adding)
+                        && inSync >= rules.effectiveMinIsr(target.size()));
     }
 
     /** Replaces the broker's replica by one on another disk. */
@@ -151,7 +178,7 @@ final class PartitionDraft {
 
     /** Marks the partition until an operator accepts the loss (I10). */
     void mayHaveLost(PossibleLoss found) {
-        if (marksLosses) {
+        if (featureLevel >= FeatureLevel.LOSSES) {
             loss = Optional.of(loss.map(found::and).orElse(found));
         }
     }

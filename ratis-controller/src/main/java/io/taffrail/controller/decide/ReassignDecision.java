@@ -9,6 +9,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
@@ -16,6 +17,7 @@ import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicSetting;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IntSummaryStatistics;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -41,7 +43,7 @@ final class ReassignDecision {
         for (Move move : command.moves()) {
             outcomes.add(decision.decide(move));
         }
-        decision.touched.forEach(decision::adoptReplicationFactor);
+        decision.touched.forEach(topicId -> adoptReplicationFactor(draft, topicId));
         return draft.accept(new Reply.Changed(outcomes));
     }
 
@@ -102,7 +104,7 @@ final class ReassignDecision {
             }
         }
         String key = TopicSetting.MIN_INSYNC_REPLICAS.key();
-        int configured = Integer.parseInt(topic.configs().getOrDefault(key, "0"));
+        int configured = ownMinIsr(draft, topic);
         problems.addUnless(
                 target.isEmpty() || configured <= target.size(),
                 TARGET,
@@ -164,19 +166,39 @@ final class ReassignDecision {
 
     /**
      * Sets the replication factor to the number of replicas that all present partitions will have,
-     * so that new partitions get the same number.
+     * so that new partitions get the same number. If they differ, the factor does not fall, and
+     * those with fewer replicas show as a problem. The same holds if a cancellation leaves fewer
+     * replicas than the topic's min.insync.replicas.
      */
-    private void adoptReplicationFactor(TopicId topicId) {
+    static void adoptReplicationFactor(Draft draft, TopicId topicId) {
         TopicImage topic = draft.image().topic(topicId).orElseThrow();
-        int factor = topic.partitions().get(0).target().size();
-        boolean common =
-                topic.partitions().stream().allMatch(each -> each.target().size() == factor);
-        if (common && factor != topic.topic().replicationFactor()) {
+        IntSummaryStatistics counts =
+                topic.partitions().stream()
+                        .mapToInt(each -> each.target().size())
+                        .summaryStatistics();
+        int factor = counts.getMin();
+        int present = topic.topic().replicationFactor();
+        boolean common = factor == counts.getMax();
+        boolean adopts =
+                draft.supports(FeatureLevel.ENDING_MOVES)
+                        ? factor > present || (common && factor >= ownMinIsr(draft, topic.topic()))
+                        : common;
+        if (adopts && factor != present) {
             draft.add(new MetadataChange.TopicChanged(topic.topic().withReplicationFactor(factor)));
         }
     }
 
     private TopicImage topic(PartitionEntry partition) {
         return draft.image().topic(partition.topicId()).orElseThrow();
+    }
+
+    /** Returns the topic's own min.insync.replicas, or 0. An empty value means a majority. */
+    private static int ownMinIsr(Draft draft, TopicEntry topic) {
+        String value = topic.configs().getOrDefault(TopicSetting.MIN_INSYNC_REPLICAS.key(), "0");
+        // Controllers of lower levels fail on an empty value and skip the command. All must do
+        // alike.
+        return value.isEmpty() && draft.supports(FeatureLevel.ENDING_MOVES)
+                ? 0
+                : Integer.parseInt(value);
     }
 }

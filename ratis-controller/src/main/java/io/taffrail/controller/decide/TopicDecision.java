@@ -17,7 +17,7 @@ final class TopicDecision {
         if (topic.isEmpty()) {
             return draft.refuse(unknown(command.name(), command.topicId()));
         }
-        draft.ledger(draft.ledger().withoutSuspects(topic.get()));
+        draft.ledger(draft.ledger().withoutTopic(topic.get()));
         TierSwitch.retire(draft, topic.get().topic().topicId());
         draft.add(new MetadataChange.TopicDeleted(topic.get().topic().topicId()));
         return draft.accept(new Reply.Done());

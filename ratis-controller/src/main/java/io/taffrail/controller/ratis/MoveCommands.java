@@ -62,7 +62,8 @@ final class MoveCommands {
     }
 
     static Command toModel(DrainBrokerCommand proto) {
-        return new Command.DrainBroker(proto.getBrokerId(), proto.getMaxMoves());
+        return new Command.DrainBroker(
+                proto.getBrokerId(), proto.getMaxMoves(), proto.getGivenUpBrokerIdsList());
     }
 
     static Command toModel(AcceptLossCommand proto) {
@@ -80,6 +81,7 @@ final class MoveCommands {
         return DrainBrokerCommand.newBuilder()
                 .setBrokerId(command.brokerId())
                 .setMaxMoves(command.maxMoves())
+                .addAllGivenUpBrokerIds(command.givenUp())
                 .build();
     }
 

@@ -5,6 +5,7 @@ import io.taffrail.api.DirectoryIdTranslator;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.ControllerSnapshot;
+import io.taffrail.api.internal.v1.FormerOrder;
 import io.taffrail.api.internal.v1.MetadataChange;
 import io.taffrail.api.internal.v1.ServedEpoch;
 import io.taffrail.api.internal.v1.SuspectReplica;
@@ -67,7 +68,16 @@ final class SnapshotCodec {
                                                         DirectoryIdTranslator.toProto(directory))
                                                 .setBrokerEpoch(epoch)));
         ledger.suspects().forEach((key, log) -> header.addSuspects(suspect(key, log)));
+        ledger.formerOrders().forEach((key, ids) -> header.addFormerOrders(formerOrder(key, ids)));
         return header.build();
+    }
+
+    private static FormerOrder formerOrder(Ledger.PartitionKey key, List<Integer> brokerIds) {
+        return FormerOrder.newBuilder()
+                .setTopicId(TopicIdTranslator.toProto(key.topicId()))
+                .setPartition(key.partition())
+                .addAllBrokerIds(brokerIds)
+                .build();
     }
 
     private static SuspectReplica suspect(Ledger.ReplicaKey key, Command.SuspectLog log) {
@@ -128,7 +138,20 @@ final class SnapshotCodec {
                 served,
                 slow,
                 lost,
-                suspects);
+                suspects,
+                formerOrders(header));
+    }
+
+    private static PMap<Ledger.PartitionKey, List<Integer>> formerOrders(
+            ControllerSnapshot header) {
+        PMap<Ledger.PartitionKey, List<Integer>> orders = HashTreePMap.empty();
+        for (FormerOrder order : header.getFormerOrdersList()) {
+            var key =
+                    new Ledger.PartitionKey(
+                            TopicIdTranslator.toModel(order.getTopicId()), order.getPartition());
+            orders = orders.plus(key, List.copyOf(order.getBrokerIdsList()));
+        }
+        return orders;
     }
 
     private static Ledger.ReplicaKey key(SuspectReplica suspect) {

@@ -5,6 +5,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.MisplacedLeaders;
+import io.taffrail.controller.decide.MoveDecision;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -35,6 +36,11 @@ final class ClusterUpkeep {
     private static final int MOVES_AT_ONCE = 50;
 
     /**
+     * Time that a decommissioning waits for a target, so that a restart does not waste its copy.
+     */
+    private static final long GIVE_UP_AFTER = Duration.ofSeconds(60).toNanos();
+
+    /**
      * Registration of a living broker, and the time since when this controller has seen it alive.
      */
     private record Alive(long brokerEpoch, long since) {}
@@ -45,6 +51,7 @@ final class ClusterUpkeep {
     private final Proposer proposer;
     private final ReplicaAdmission admission;
     private final SortedMap<Integer, Alive> alive = new TreeMap<>();
+    private final SortedMap<Integer, Long> unableSince = new TreeMap<>(); // to take replicas
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
     private volatile String lastRefusal = "";
     private long nextLook;
@@ -62,6 +69,7 @@ final class ClusterUpkeep {
      */
     void begin(long now) {
         alive.clear();
+        unableSince.clear();
         nextLook = now;
         nextBalance = now;
     }
@@ -74,8 +82,9 @@ final class ClusterUpkeep {
         nextLook = now + LOOK_EVERY;
         ControllerState state = proposer.state();
         watch(state, now);
-        List<Command> commands = new ArrayList<>(drains(state));
-        if (state.image().moveThrottle().isPresent()) {
+        List<Command> commands = new ArrayList<>(drains(state, now));
+        if (state.image().moveThrottle().isPresent()
+                && !MoveDecision.areMovesToCome(state.image())) {
             commands.add(new Command.EndMoveThrottle());
         }
         if (now - nextBalance >= 0) {
@@ -126,10 +135,31 @@ final class ClusterUpkeep {
         return !state.decide(command, next, state.ledger().lastTimeMs()).changes().isEmpty();
     }
 
-    private List<Command> drains(ControllerState state) {
+    /** Returns the brokers that have been down, full or without a disk for long. */
+    private List<Integer> givenUp(ControllerState state, long now) {
+        List<Integer> unable =
+                state.image().brokers().stream()
+                        .filter(ClusterUpkeep::isUnable)
+                        .map(BrokerEntry::brokerId)
+                        .toList();
+        unableSince.keySet().retainAll(unable);
+        unable.forEach(id -> unableSince.putIfAbsent(id, now));
+        return unable.stream().filter(id -> now - unableSince.get(id) >= GIVE_UP_AFTER).toList();
+    }
+
+    private static boolean isUnable(BrokerEntry broker) {
+        return !broker.active()
+                || broker.readOnly()
+                || broker.directories().stream().anyMatch(BrokerEntry.Directory::offline);
+    }
+
+    private List<Command> drains(ControllerState state, long now) {
+        List<Integer> givenUp = givenUp(state, now);
         return state.image().brokers().stream()
                 .filter(BrokerEntry::decommissioning)
-                .<Command>map(broker -> new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE))
+                .<Command>map(
+                        broker ->
+                                new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE, givenUp))
                 .toList();
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.controller.decide.Reply.PartitionOutcome;
 import io.taffrail.model.LogError;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import java.util.List;
@@ -12,18 +13,26 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Moves of replicas, decommissioning and requested elections (P7, P11). */
 class MoveTest {
     private static final Map<String, String> PLAIN = Map.of();
 
-    private final History history = new History();
+    private History history = new History();
 
     @BeforeEach
     void sixBrokers() {
         history.brokers(1, 2, 3, 4, 5, 6).topic(PLAIN, 1, 2, 3);
+    }
+
+    private void atLevelFour() {
+        history = new History(4);
+        sixBrokers();
     }
 
     private static Command.PartitionSelector partitionZero() {
@@ -86,7 +95,8 @@ class MoveTest {
     }
 
     @Test
-    void aMoveWaitsForTheOnesThatStayToo() {
+    void belowLevelFiveAMoveWaitsForTheOnesThatStayToo() {
+        atLevelFour();
         history.fence(3);
         moveTo(4, 2, 3);
         inSync(1, 2, 4);
@@ -115,7 +125,8 @@ class MoveTest {
     }
 
     @Test
-    void aCancelledMoveGoesBack() {
+    void belowLevelFiveACancelledMoveGoesBackInAnotherOrder() {
+        atLevelFour();
         moveTo(2, 3, 4);
         inSync(1, 2, 4);
         assertThat(cancel().refusal()).isEmpty();
@@ -299,11 +310,11 @@ class MoveTest {
         for (String name : List.of("a", "b", "c")) {
             history.apply(
                     new Command.CreateTopic(
-                            new io.taffrail.model.TopicId(9, name.hashCode()),
+                            new TopicId(9, name.hashCode()),
                             name,
                             0,
                             0,
-                            new java.util.TreeMap<>(),
+                            new TreeMap<>(),
                             List.of(List.of(1, 2))));
         }
         decommission(1, false);
@@ -339,6 +350,170 @@ class MoveTest {
         assertThat(DrainDecision.stuck(history.state(), 2, 10))
                 .as("the move waits for a dead broker")
                 .hasSize(1);
+    }
+
+    private void drain(int brokerId, Integer... givenUp) {
+        decommission(brokerId, false);
+        history.apply(new Command.DrainBroker(brokerId, 1, List.of(givenUp)));
+    }
+
+    private void finishCopies() {
+        inSync(replicas().stream().filter(id -> !history.isFenced(id)).toArray(Integer[]::new));
+    }
+
+    private int replicationFactor() {
+        return history.state()
+                .image()
+                .topic(History.TOPIC)
+                .orElseThrow()
+                .topic()
+                .replicationFactor();
+    }
+
+    @Test
+    void aMoveEndsWithoutADeadReplicaThatStays() {
+        history.fence(3);
+        moveTo(4, 2, 3);
+        finishCopies();
+        assertMove(List.of(4, 2, 3), List.of(), List.of());
+    }
+
+    @Test
+    void aMoveDoesNotEndBelowTheMinimumOrWithFewerInSyncThanBefore() {
+        history.fence(2);
+        history.fence(3);
+        moveTo(4, 2, 3);
+        finishCopies();
+        assertThat(history.partition().removing()).containsExactly(1);
+
+        history.unfence(2);
+        finishCopies();
+        history.alter(Map.of("min.insync.replicas", "1"));
+        moveTo(2, 3);
+        assertThat(history.partition().removing()).containsExactly(4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "1", "3"})
+    void twoDeadBrokersAreBothReplaced(String minIsr) {
+        assertThat(history.alter(Map.of("min.insync.replicas", minIsr)).refusal()).isEmpty();
+        history.fence(2);
+        history.fence(3);
+        for (int round = 0; round < 2; round++) {
+            drain(2);
+            drain(3);
+            finishCopies();
+        }
+        assertThat(replicas()).hasSize(3).doesNotContain(2, 3);
+    }
+
+    @Test
+    void aTopicWithAnEmptyMinimumCanBeMoved() {
+        history.alter(Map.of("min.insync.replicas", ""));
+        assertThat(moveTo(4, 2, 3).refusal()).isEmpty();
+    }
+
+    @Test
+    void aDecommissionedTargetIsReplaced() {
+        moveTo(1, 2, 3, 4);
+        history.fence(4);
+        drain(4);
+        assertThat(replicas()).hasSize(4).doesNotContain(4);
+    }
+
+    @Test
+    void aDecommissionedTargetStaysWhileItsRecordsAreNeeded() {
+        moveTo(4, 5, 6);
+        inSync(1, 4);
+        drain(4);
+        assertThat(history.partition().isr()).contains(4);
+    }
+
+    @Test
+    void belowLevelFiveADecommissioningChangesNoMove() {
+        atLevelFour();
+        moveTo(4, 2, 3);
+        history.fence(4);
+        PartitionEntry before = history.partition();
+        drain(4);
+        drain(1, 4);
+        assertThat(history.partition()).isEqualTo(before);
+        assertThat(history.state().ledger().formerOrders()).isEmpty();
+    }
+
+    @Test
+    void aMoveWithoutALeaderIsStuckAndLetsOthersPass() {
+        history.apply(
+                new Command.CreateTopic(
+                        new TopicId(9, 9), "alone", 0, 0, new TreeMap<>(), List.of(List.of(1))));
+        history.fence(1);
+        drain(1);
+        drain(1);
+
+        assertThat(history.partition().removing()).containsExactly(1);
+        assertThat(DrainDecision.stuck(history.state(), 1, 10))
+                .extracting(PartitionEntry::topicId)
+                .containsExactly(new TopicId(9, 9));
+    }
+
+    @Test
+    void aCancellationRestoresThePreferredLeader() {
+        moveTo(3, 4, 2);
+        moveTo(5, 6, 2);
+        cancel();
+        assertMove(List.of(1, 2, 3), List.of(), List.of());
+
+        drain(1);
+        decommission(1, true);
+        assertMove(List.of(1, 2, 3), List.of(), List.of());
+    }
+
+    @Test
+    void theFormerOrderIsForgottenWithTheMoveOrTheTopic() {
+        moveTo(4, 2, 3);
+        finishCopies();
+        assertThat(history.state().ledger().formerOrders()).isEmpty();
+
+        moveTo(5, 2, 3);
+        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        assertThat(history.state().ledger().formerOrders()).isEmpty();
+    }
+
+    @Test
+    void onlyADecommissioningThatExistsIsCancelled() {
+        moveTo(4, 2);
+        decommission(1, true);
+        assertThat(history.partition().moving()).isTrue();
+
+        decommission(1, false);
+        decommission(1, true);
+        assertThat(history.partition().moving()).isFalse();
+        assertThat(replicationFactor()).isEqualTo(3);
+    }
+
+    @Test
+    void aCancellationDoesNotLowerTheFactorBelowTheMinimum() {
+        moveTo(1, 2, 3, 4, 5);
+        history.alter(Map.of("min.insync.replicas", "4"));
+        cancel();
+        assertThat(replicas()).hasSize(3);
+        assertThat(replicationFactor()).isEqualTo(5);
+
+        history.alter(Map.of("min.insync.replicas", "2"));
+        assertThat(replicationFactor()).isEqualTo(3);
+    }
+
+    @Test
+    void aLateEndOfTheThrottleSparesADecommissioning() {
+        history.apply(new Command.DecommissionBroker(1, false, OptionalLong.of(1000)));
+        history.apply(new Command.EndMoveThrottle());
+        assertThat(history.state().image().moveThrottle()).hasValue(1000);
+    }
+
+    @Test
+    void newTopicsDoNotCountOnLeavingBrokers() {
+        List.of(3, 4, 5, 6).forEach(id -> decommission(id, false));
+        assertThat(history.state().image().defaultReplicationFactor(0)).isEqualTo(2);
     }
 
     @Test

@@ -108,7 +108,10 @@ public final class RandomHistory {
                     history.apply(
                             new Command.DecommissionBroker(
                                     brokerId, random.nextBoolean(), throttle()));
-            case 6 -> history.apply(new Command.DrainBroker(brokerId, 1 + random.nextInt(5)));
+            case 6 ->
+                    history.apply(
+                            new Command.DrainBroker(
+                                    brokerId, 1 + random.nextInt(5), List.of(0, 2, 4)));
             case 7 -> history.apply(new Command.EndMoveThrottle());
             case 8, 9 ->
                     withPartition(

@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
+import io.taffrail.controller.decide.DrainDecision;
 import io.taffrail.controller.quorum.Applied;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaLimits;
@@ -27,6 +29,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the active controller proposes on its own, with a log that commits at once. */
 class ClusterUpkeepTest {
@@ -148,7 +152,7 @@ class ClusterUpkeepTest {
                                         OptionalLong.empty(),
                                         false)),
                         1,
-                        1,
+                        FeatureLevel.MAX,
                         "test",
                         false,
                         OptionalLong.empty()));
@@ -299,5 +303,52 @@ class ClusterUpkeepTest {
         int before = log.proposed.size();
         pass(Duration.ofSeconds(100));
         assertThat(log.proposed).hasSize(before);
+    }
+
+    @Test
+    void theThrottleLastsFromBeforeTheFirstMoveUntilTheBrokerIsEmpty() {
+        start(1);
+        for (int i = 100; i < 160; i++) {
+            topic("t" + i, 1);
+        }
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.of(1_000)));
+        upkeep.begin(now);
+        pass(Duration.ofSeconds(1));
+        start(2);
+        for (int i = 100; i < 160; i++) {
+            if (!partition("t" + i).moving()) {
+                upkeep.begin(now); // as after a change of the active controller
+                pass(Duration.ofSeconds(1));
+            }
+            assertThat(log.state.image().moveThrottle()).hasValue(1_000);
+            inSync("t" + i, 1, 2);
+        }
+        pass(Duration.ofSeconds(1));
+        assertThat(log.state.image().moveThrottle()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTargetThatIsDeadOrFullForAMinuteIsReplaced(boolean full) {
+        apply(new Command.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
+        start(1);
+        start(2);
+        topic("t", 1);
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
+        upkeep.begin(now);
+        pass(Duration.ofSeconds(1));
+        start(3);
+        long epoch = epoch(2).orElseThrow();
+        apply(
+                full
+                        ? new Command.ChangeBrokerState(
+                                2, epoch, true, new TreeSet<>(), new TreeSet<>())
+                        : new Command.FenceBroker(2, epoch, 3));
+
+        pass(Duration.ofSeconds(59));
+        assertThat(partition("t").adding()).containsExactly(2);
+        assertThat(DrainDecision.stuck(log.state, 1, 10)).isEmpty();
+        pass(Duration.ofSeconds(2));
+        assertThat(partition("t").adding()).containsExactly(3);
     }
 }
