@@ -11,6 +11,7 @@ import io.taffrail.model.cluster.MetadataVersion;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -56,6 +57,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     private volatile ControllerState state = ControllerState.EMPTY;
     private volatile BooleanSupplier excluded = () -> false;
     private volatile Optional<AppliedIndex> appliedIndex = Optional.empty(); // from its start on
+    private volatile Path snapshots; // from its start on
     private boolean begun; // only Ratis's thread that applies entries
 
     /**
@@ -89,6 +91,8 @@ final class ControllerStateMachine extends BaseStateMachine {
                 .startAndTransition(
                         () -> {
                             super.initialize(server, groupId, raftStorage);
+                            snapshots = raftStorage.getStorageDir().getStateMachineDir().toPath();
+                            SnapshotDigests.repair(snapshots);
                             storage.init(raftStorage);
                             folders.begin(raftStorage.getStorageDir());
                             appliedIndex =
@@ -126,6 +130,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     /** Called after a snapshot from the leader was installed. */
     @Override
     public void reinitialize() throws IOException {
+        SnapshotDigests.repair(snapshots);
         folders.forceSnapshots();
         storage.loadLatestSnapshot(); // the previous one is cached
         tellFirst();
@@ -136,6 +141,14 @@ final class ControllerStateMachine extends BaseStateMachine {
 
     private void load() throws IOException {
         SingleFileSnapshotInfo snapshot = storage.getLatestSnapshot();
+        Optional<Path> newest = StoredState.newestSnapshot(snapshots);
+        if (newest.isPresent()
+                && (snapshot == null
+                        || !snapshot.getFile().getPath().endsWith(newest.get().getFileName()))) {
+            // Ratis hides its errors, and answers with an older snapshot or with none.
+            throw new DamagedSnapshotException(
+                    newest.get(), "Raft cannot read it or its .md5 file");
+        }
         if (snapshot == null) {
             return;
         }

@@ -33,7 +33,7 @@ public final class RaftDirectory implements FormationStore {
     private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.\\d+_(\\d+)");
-    private static final String CONFIGURATION = "raft-meta.conf";
+    static final String CONFIGURATION = "raft-meta.conf";
     private static final String REMEDY =
             " Restore the folder from a backup of this disk. If other controllers have the state,"
                     + " replace this controller by a newly formatted node instead.";

@@ -64,7 +64,11 @@ public final class RaftStart {
      */
     public RaftMember start(Formation formation, Collection<GroupPeer> known, Optional<RaftTls> tls)
             throws ControllerStartException {
-        requireAppliedEntries(directory.path().resolve(formation.clusterId().toString()));
+        Path group = directory.path().resolve(formation.clusterId().toString());
+        requireAppliedEntries(group);
+        if (formation.stage() == Stage.FORMED && !formation.peers().isEmpty()) {
+            requireMembers(group);
+        }
         ControllerStateMachine machine =
                 new ControllerStateMachine(
                         events, new RaftFolders(disk), () -> writeFormed(formation));
@@ -105,6 +109,24 @@ public final class RaftStart {
                                     + " formatted node. Otherwise restore the folder from a backup of this disk, or continue with"
                                     + " 'taffrail recovery', which finds the topics in the brokers' logs")
                             .formatted(group, last, applied));
+        }
+    }
+
+    /**
+     * Refuses a folder that no longer names the members. Ratis would take those that formed the
+     * group, so a controller that began alone would elect itself beside the others.
+     */
+    private void requireMembers(Path group) throws ControllerStartException {
+        try {
+            if (StoredState.hasLostMembers(group)) {
+                throw new ControllerStartException(
+                        ("the file %s in %s, which names the controllers, is missing or damaged."
+                                        + " If other controllers have the state, replace this controller by a newly formatted node."
+                                        + " Otherwise restore the file from a backup, or continue with 'taffrail recovery'")
+                                .formatted(RaftDirectory.CONFIGURATION, group.resolve("current")));
+            }
+        } catch (IOException | IllegalStateException e) {
+            throw refused(e);
         }
     }
 

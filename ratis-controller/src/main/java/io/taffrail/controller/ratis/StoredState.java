@@ -92,14 +92,46 @@ public final class StoredState {
         return last;
     }
 
-    private static Optional<Path> newestSnapshot(Path folder) throws IOException {
+    /**
+     * Returns whether snapshots have replaced all entries that name the members of a group, and the
+     * file with the last of these entries is missing or damaged.
+     */
+    static boolean hasLostMembers(Path group) throws IOException {
+        if (snapshots(group.resolve(SNAPSHOTS)).isEmpty()
+                || namesMembers(group.resolve(LOG).resolve(RaftDirectory.CONFIGURATION))) {
+            return false;
+        }
+        for (LogSegmentPath segment : segments(group.resolve(LOG))) {
+            if (entries(segment).stream().anyMatch(LogEntryProto::hasConfigurationEntry)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean namesMembers(Path file) {
+        try {
+            return LogEntryProto.parseFrom(Files.readAllBytes(file))
+                            .getConfigurationEntry()
+                            .getPeersCount()
+                    > 0;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+
+    static Optional<Path> newestSnapshot(Path folder) throws IOException {
+        return snapshots(folder).stream().max(Comparator.comparing(StoredState::termIndexOf));
+    }
+
+    static List<Path> snapshots(Path folder) throws IOException {
         return list(folder).stream()
                 .filter(
                         file ->
                                 SimpleStateMachineStorage.SNAPSHOT_REGEX
                                         .matcher(file.getFileName().toString())
                                         .matches())
-                .max(Comparator.comparing(StoredState::termIndexOf));
+                .toList();
     }
 
     private static TermIndex termIndexOf(Path snapshot) {

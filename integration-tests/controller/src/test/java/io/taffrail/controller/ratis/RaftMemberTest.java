@@ -136,6 +136,16 @@ class RaftMemberTest {
             await(() -> logStart() > 0, "the log is purged");
             before = allocate(member).after();
         }
+        Path members = group().resolve("current/raft-meta.conf");
+        byte[] sound = Files.readAllBytes(members);
+        Files.write(members, Arrays.copyOf(sound, sound.length / 2));
+        assertThat(refusal(settings)).contains("raft-meta.conf", "damaged");
+        Files.write(members, sound);
+        for (Path file : snapshots()) {
+            if (file.toString().endsWith(".md5")) {
+                Files.writeString(file, "malformed");
+            }
+        }
         try (RaftMember member = start(settings)) {
             assertThat(member.state().ledger()).isEqualTo(before.ledger());
             assertThat(allocate(member).decision().reply())
