@@ -40,6 +40,7 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
         boolean isMember = has(added.name());
         boolean replacedIsMember = replaced.map(this::has).orElse(false);
         if (isMember && !replacedIsMember) {
+            checkSameAddress(added);
             return peers; // repeated request
         }
         if (replaced.isPresent() && !replacedIsMember) {
@@ -63,6 +64,20 @@ public record GroupPlan(List<GroupPeer> peers, List<QuorumMember> members, long 
         List<GroupPeer> to = without(replaced);
         to.add(added);
         return to;
+    }
+
+    /** Refuses a member at another Raft address, because Raft cannot change one. */
+    private void checkSameAddress(GroupPeer added) {
+        for (GroupPeer peer : peers) {
+            if (peer.name().equals(added.name())
+                    && !peer.raftAddress().equals(added.raftAddress())) {
+                throw refusal(
+                        LogError.CONTROLLER_MISCONFIGURED,
+                        ("controller %s has the Raft address %s, which cannot change to %s:"
+                                        + " remove it, start it with an empty data.dir, and add it again")
+                                .formatted(peer.name(), peer.raftAddress(), added.raftAddress()));
+            }
+        }
     }
 
     /** Returns the group without {@code removed}. */

@@ -12,8 +12,10 @@ import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
@@ -33,6 +35,7 @@ final class RaftGroupChanges implements GroupChanges {
     private final RaftServer server;
     private final Supplier<Collection<RaftPeer>> current;
     private final RaftCalls calls;
+    private final Map<PeerName, HostPort> tried = new ConcurrentHashMap<>();
 
     /**
      * @param current returns the present members with their present addresses
@@ -57,6 +60,14 @@ final class RaftGroupChanges implements GroupChanges {
 
     @Override
     public CompletableFuture<Void> change(List<PeerName> from, List<GroupPeer> to) {
+        for (GroupPeer peer : to) {
+            if (!from.contains(peer.name())) {
+                HostPort first = tried.computeIfAbsent(peer.name(), name -> peer.raftAddress());
+                if (!first.equals(peer.raftAddress())) {
+                    return CompletableFuture.failedFuture(triedBefore(peer.name(), first));
+                }
+            }
+        }
         List<RaftPeer> expected = from.stream().map(RaftGroupChanges::named).toList();
         List<RaftPeer> wanted = to.stream().map(RaftStart::peer).toList();
         try {
@@ -64,6 +75,18 @@ final class RaftGroupChanges implements GroupChanges {
         } catch (IOException e) {
             return CompletableFuture.failedFuture(failure(e));
         }
+    }
+
+    /**
+     * Returns the refusal of a corrected address. Ratis calls a peer's first one until it stops.
+     */
+    private static GroupChangeException triedBefore(PeerName name, HostPort first) {
+        return new GroupChangeException(
+                LogError.QUORUM_CHANGE_FAILED,
+                ("an earlier attempt gave controller %s the Raft address %s, which the active controller keeps:"
+                                + " restart the active controller, then try again")
+                        .formatted(name, first),
+                null);
     }
 
     /** Returns a peer for comparisons, which use only its id. */

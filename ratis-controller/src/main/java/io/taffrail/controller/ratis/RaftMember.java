@@ -63,6 +63,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
     private final ControllerStateMachine machine;
     private final MajorityCheck majority;
     private final RaftCalls calls;
+    private final GroupChanges changes;
     private int endedChecks; // in a row; only the thread that calls checkAlive
 
     /**
@@ -82,6 +83,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
         this.machine = machine;
         this.majority = majority;
         this.calls = new RaftCalls(server.getId(), division.getMemberId().getGroupId());
+        this.changes = new RaftGroupChanges(server, this::currentPeers, calls);
         machine.askWhetherExcluded(this::excluded);
     }
 
@@ -414,7 +416,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
 
     /** Returns the changes of the group that this member can make while it leads. */
     public GroupChanges changes() {
-        return new RaftGroupChanges(server, this::currentPeers, calls);
+        return changes;
     }
 
     @Override

@@ -180,6 +180,13 @@ public final class QuorumChanges {
                 request.getRaftAddress().isEmpty()
                         ? newcomer.self().raftAddress()
                         : valid("raft_address", () -> HostPort.parse(request.getRaftAddress()));
+        if (probe.isGone(raft)) { // before Raft gets the address, which it would keep
+            throw obstacle(
+                    name.nodeId(),
+                    LogError.CONTROLLER_UNREACHABLE,
+                    "controller %s refuses connections at the Raft address %s: check the address and its raft.listen"
+                            .formatted(name, raft));
+        }
         return new GroupPeer(name, raft, address);
     }
 

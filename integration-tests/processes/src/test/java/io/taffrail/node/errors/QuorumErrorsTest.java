@@ -165,6 +165,15 @@ class QuorumErrorsTest {
     }
 
     @Test
+    void memberAtAnotherRaftAddress() {
+        controller.addFollower(NEW, COMMITTED, 0);
+
+        refusal(add(waiting()).setRaftAddress(address(5).toString()))
+                .is(LogError.CONTROLLER_MISCONFIGURED)
+                .says("cannot change");
+    }
+
+    @Test
     void invalidRequestNamesItsField() {
         refusal(request().clearApiAddress()).isInvalid("api_address");
         refusal(request().setApiAddress("host:port")).isInvalid("api_address");
