@@ -17,8 +17,8 @@ import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -88,14 +88,19 @@ public final class DecommissionCommand implements Callable<Integer> {
                                         .departures()
                                         .cancelDecommission(brokerId));
                 show("broker " + brokerId + " is no longer being decommissioned");
+                warnOfRemainingMoves(client.admin());
                 return ExitCode.OK;
             }
-            look(client.admin(), progress, throttle.bytesPerSecond());
+            look(
+                    RemoteAdmin.of(client.admin())
+                            .departures()
+                            .decommission(brokerId, throttle.bytesPerSecond()),
+                    progress);
             if (!noWait) {
                 await(client.admin(), progress, interruption);
             }
             show(progress.sentence(brokerId, isController(client.admin(), progress)));
-            return progress.isStuck() ? ExitCode.SOFTWARE : ExitCode.OK;
+            return progress.hasFailed() ? ExitCode.SOFTWARE : ExitCode.OK;
         }
     }
 
@@ -111,10 +116,20 @@ public final class DecommissionCommand implements Callable<Integer> {
         }
     }
 
-    private void look(Admin admin, DecommissionProgress progress, OptionalLong bytesPerSecond) {
-        latest =
-                TaffrailClient.await(
-                        RemoteAdmin.of(admin).departures().decommission(brokerId, bytesPerSecond));
+    private void warnOfRemainingMoves(Admin admin) {
+        long moves = LeavingBrokers.movesOff(admin, brokerId);
+        if (moves > 0) {
+            streams.err()
+                    .println(
+                            "reassignments off this broker that continue: "
+                                    + moves
+                                    + ". 'taffrail cluster reassign' lists them");
+        }
+    }
+
+    private void look(
+            CompletableFuture<Reply<DecommissionStatus>> answer, DecommissionProgress progress) {
+        latest = TaffrailClient.await(answer);
         progress.update(latest.value());
     }
 
@@ -122,10 +137,11 @@ public final class DecommissionCommand implements Callable<Integer> {
             throws InterruptedException {
         ProgressLine line = new ProgressLine(streams);
         try {
-            while (!progress.isDone() && !progress.isStuck() && !interruption.asked()) {
+            while (!progress.isDone() && !progress.hasFailed() && !interruption.asked()) {
                 line.show(nanos -> progress.text());
                 Thread.sleep(LOOK_EVERY.toMillis());
-                look(admin, progress, OptionalLong.empty());
+                look(RemoteAdmin.of(admin).departures().decommissionProgress(brokerId), progress);
+                progress.brokerStays(LeavingBrokers.stays(admin, brokerId));
             }
         } finally {
             line.end();

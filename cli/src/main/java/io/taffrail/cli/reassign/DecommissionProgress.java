@@ -17,15 +17,38 @@ final class DecommissionProgress {
     private static final int LOOKS_UNTIL_STUCK = 10;
     private static final int NAMED_PARTITIONS = 5;
 
+    /** More than one, because the broker that answers may not know of the start yet. */
+    private static final int LOOKS_UNTIL_CANCELLED = 4;
+
+    /** Largest number of stuck partitions that the cluster reports. */
+    private static final int MAX_STUCK = 1_000;
+
     private int replicasAtFirst;
     private int looksWithoutHope;
+    private int looksWhileStaying;
     private DecommissionStatus status;
 
     void update(DecommissionStatus now) {
         status = now;
         replicasAtFirst = Math.max(replicasAtFirst, now.remainingReplicaCount());
-        boolean hopeless = !isDone() && now.stuckPartitions().size() >= now.remainingReplicaCount();
+        boolean hopeless =
+                !isDone()
+                        && now.stuckPartitions().size()
+                                >= Math.min(MAX_STUCK, now.remainingReplicaCount());
         looksWithoutHope = hopeless ? looksWithoutHope + 1 : 0;
+    }
+
+    /** Notes whether the cluster says that the broker is not being decommissioned. */
+    void brokerStays(boolean stays) {
+        looksWhileStaying = stays ? looksWhileStaying + 1 : 0;
+    }
+
+    private boolean isCancelled() {
+        return looksWhileStaying >= LOOKS_UNTIL_CANCELLED;
+    }
+
+    boolean hasFailed() {
+        return isStuck() || isCancelled();
     }
 
     boolean isDone() {
@@ -62,6 +85,9 @@ final class DecommissionProgress {
      * @param controller whether the node votes as a controller; empty if that is unknown
      */
     String sentence(int brokerId, Optional<Boolean> controller) {
+        if (isCancelled()) {
+            return "the decommissioning of broker " + brokerId + " was cancelled";
+        }
         if (isDone() && controller.isEmpty()) {
             return "broker %1$d is empty. Before you stop it, check with 'taffrail cluster describe' that it is safe to remove. Then run 'taffrail broker unregister %1$d'"
                     .formatted(brokerId);
@@ -81,7 +107,8 @@ final class DecommissionProgress {
             return left
                     + " that cannot be moved, because too few other brokers are running ("
                     + named(status.stuckPartitions())
-                    + "). Start more brokers: the decommissioning then continues";
+                    + "). Start more brokers or lower the replication factor: the decommissioning then continues."
+                    + " 'taffrail cluster health' names moves that wait for a certain broker or for a leader";
         }
         return left + "; the decommissioning continues: " + text();
     }

@@ -6,6 +6,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.ReassignmentStatus;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 
 /**
@@ -13,16 +14,31 @@ import java.util.Set;
  * reassignment counts as 0 % until it is finished.
  */
 final class MoveProgress {
+    private static final int LOOKS_UNTIL_STALLED = 30;
+
     private final Set<PartitionRef> seen = new HashSet<>();
     private List<ReassignmentStatus> underWay = List.of();
+    private int looksWithoutProgress;
 
     /**
      * Updates the progress with the reassignments that are in progress. New ones are included from
      * now on.
      */
     void update(List<ReassignmentStatus> now) {
+        looksWithoutProgress = copied(now).equals(copied(underWay)) ? looksWithoutProgress + 1 : 0;
         underWay = now;
         now.forEach(status -> seen.add(status.partition()));
+    }
+
+    private static List<OptionalLong> copied(List<ReassignmentStatus> moves) {
+        return moves.stream().map(ReassignmentStatus::copiedBytes).toList();
+    }
+
+    /**
+     * Returns true once for each longer time in which nothing is copied and no reassignment ends.
+     */
+    boolean hasJustStalled() {
+        return looksWithoutProgress == LOOKS_UNTIL_STALLED;
     }
 
     boolean isDone() {

@@ -34,6 +34,12 @@ final class MoveWatch {
         try (Interruption interruption = Interruption.listen(() -> {})) {
             look(progress, topic, partitions);
             while (!progress.isDone() && !interruption.asked()) {
+                if (progress.hasJustStalled()) {
+                    line.end();
+                    streams.err()
+                            .println(
+                                    "the reassignments make no progress: 'taffrail cluster health' shows whether they wait for a broker");
+                }
                 line.show(nanos -> progress.text());
                 Thread.sleep(LOOK_EVERY.toMillis());
                 look(progress, topic, partitions);

@@ -153,7 +153,7 @@ public final class ReassignCommand implements Callable<Integer> {
 
     private boolean change(Admin admin, Moves moves) throws IOException {
         if (!balance) {
-            return moves.begin(wanted(admin), throttle.bytesPerSecond(), dryRun);
+            return begin(admin, moves, wanted(admin));
         }
         Set<String> topics = partitions.topic().map(Set::of).orElse(Set.of());
         Reply<ReassignmentPlan> plan =
@@ -164,9 +164,36 @@ public final class ReassignCommand implements Callable<Integer> {
         }
         if (plan.value().reassignments().isEmpty()) {
             streams.err().println("nothing to move: replicas and leaders are already balanced");
-            return true;
+            return throttle.bytesPerSecond().isEmpty() || begin(admin, moves, List.of());
         }
         return moves.begin(plan.value().reassignments(), throttle.bytesPerSecond(), false);
+    }
+
+    private boolean begin(Admin admin, Moves moves, List<PartitionReassignment> wanted)
+            throws IOException {
+        boolean idleThrottle =
+                wanted.isEmpty()
+                        && throttle.bytesPerSecond().isPresent()
+                        && TaffrailClient.await(admin.listReassignments("")).isEmpty();
+        boolean accepted = moves.begin(wanted, throttle.bytesPerSecond(), dryRun);
+        if (idleThrottle) {
+            streams.err()
+                    .println(
+                            "no reassignment is in progress, so the throttle ends at once unless a decommissioning waits."
+                                    + " Give --throttle to the command that starts the reassignments");
+        }
+        return accepted;
+    }
+
+    private List<PartitionReassignment> cancellations(Admin admin) {
+        List<ReassignmentStatus> moves = Reply.values(underWay(admin));
+        for (int brokerId : LeavingBrokers.behind(admin, moves)) {
+            streams.err()
+                    .println(
+                            "the reassignments off broker %1$d will start again: to stop them, run 'taffrail broker decommission %1$d --cancel'"
+                                    .formatted(brokerId));
+        }
+        return moves.stream().map(move -> PartitionReassignment.cancel(move.partition())).toList();
     }
 
     private List<PartitionReassignment> wanted(Admin admin) throws IOException {
@@ -176,9 +203,7 @@ public final class ReassignCommand implements Callable<Integer> {
                     .toList();
         }
         if (cancel) {
-            return underWay(admin).stream()
-                    .map(status -> PartitionReassignment.cancel(status.value().partition()))
-                    .toList();
+            return cancellations(admin);
         }
         return file == null ? List.of() : ofFile();
     }

@@ -36,6 +36,9 @@ public final class ReplicationFactorChange {
                 TaffrailClient.await(admin.planReplicationFactor(topic, replicationFactor))
                         .reassignments();
         if (wanted.isEmpty()) {
+            if (throttle.isPresent()) { // for the copies that an earlier command has started
+                TaffrailClient.await(admin.reassignPartitions(wanted, throttle, false));
+            }
             streams.err().println("the replication factor is already " + replicationFactor);
             return;
         }

@@ -14,7 +14,8 @@ public final class ThrottleOption {
             description =
                     "Limit the bytes per second that each broker receives for reassignments, such"
                             + " as 50M. k, M and G are 10^3, 10^6 and 10^9. 0 removes the limit. It"
-                            + " applies to all reassignments in progress. Default: unchanged.")
+                            + " applies to all reassignments in progress, and meanwhile also to other"
+                            + " replicas that catch up. Default: unchanged.")
     private Long bytesPerSecond;
 
     /** Returns the limit, or empty if it must stay unchanged. */

@@ -109,11 +109,11 @@ final class AlterCommand implements Callable<Integer> {
                         .ifPresent(streams.err()::println);
                 show(TaffrailClient.await(admin.topics().alterTopicConfig(name, configs, unset)));
             }
-            if (partitions != null) {
-                addPartitions(admin);
-            }
             if (replicationFactor != null && !replicasFirst) {
                 replicas.begin(replicationFactor, throttle.bytesPerSecond());
+            }
+            if (partitions != null) { // last, so that they get the new number of replicas
+                addPartitions(admin);
             }
             if (watch) {
                 replicas.watch();

@@ -68,4 +68,24 @@ class DecommissionProgressTest {
         assertThat(progress.sentence(3, Optional.of(false)))
                 .isEqualTo("broker 3 is empty: stop it, then run 'taffrail broker unregister 3'");
     }
+
+    @Test
+    void isStuckWithMorePartitionsThanTheClusterReports() {
+        for (int n = 0; n < 20; n++) {
+            look(1_500, 1_000);
+        }
+        assertThat(progress.isStuck()).isTrue();
+    }
+
+    @Test
+    void failsIfAnotherOperatorCancels() {
+        look(2, 0);
+        progress.brokerStays(true);
+        assertThat(progress.hasFailed()).isFalse();
+        for (int n = 0; n < 3; n++) {
+            progress.brokerStays(true);
+        }
+        assertThat(progress.hasFailed()).isTrue();
+        assertThat(progress.sentence(3, Optional.of(false))).contains("was cancelled");
+    }
 }

@@ -64,4 +64,17 @@ class MoveProgressTest {
         assertThat(progress.isDone()).isTrue();
         assertThat(progress.fraction()).isEqualTo(1);
     }
+
+    @Test
+    void reportsOnceThatNothingIsCopied() {
+        int reports = 0;
+        for (int n = 0; n < 200; n++) {
+            progress.update(List.of(move(0, Math.min(n, 100), 1_000 + n)));
+            if (progress.hasJustStalled()) {
+                assertThat(n).isGreaterThan(100);
+                reports++;
+            }
+        }
+        assertThat(reports).isEqualTo(1);
+    }
 }

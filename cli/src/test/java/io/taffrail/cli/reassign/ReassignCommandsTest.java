@@ -125,6 +125,25 @@ class ReassignCommandsTest {
     }
 
     @Test
+    void setsTheThrottleAlsoIfNothingNewIsToMove() {
+        assertThat(
+                        done(
+                                        "cluster",
+                                        "reassign",
+                                        "--balance",
+                                        "--topic",
+                                        "even",
+                                        "--throttle",
+                                        "7")
+                                .err())
+                .contains("the throttle ends at once");
+        done("topic", "alter", "orders", "--replication-factor", 1, "--throttle", "8");
+
+        assertThat(reassignment(0).getThrottleBytesPerSecond()).isEqualTo(7);
+        assertThat(reassignment(1).getThrottleBytesPerSecond()).isEqualTo(8);
+    }
+
+    @Test
     void setsTheThrottleAlone() {
         assertThat(done("cluster", "reassign", "--throttle", "0").err())
                 .contains("the throttle is set");
@@ -207,6 +226,9 @@ class ReassignCommandsTest {
         DecommissionBrokerRequest first = (DecommissionBrokerRequest) cluster.changes().get(0);
         assertThat(first.getThrottleBytesPerSecond()).isEqualTo(1_000_000_000);
         assertThat(cluster.changes()).hasSize(3);
+        assertThat(cluster.changes().subList(1, 3))
+                .as("waiting does not undo a cancellation")
+                .allMatch(each -> ((DecommissionBrokerRequest) each).getValidateOnly());
     }
 
     @Test

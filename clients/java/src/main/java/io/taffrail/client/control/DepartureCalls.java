@@ -30,6 +30,16 @@ public final class DepartureCalls {
         return decommission(request.build(), "cannot decommission broker " + brokerId);
     }
 
+    /** Asks for the progress with a dry run, which does not undo a cancellation. */
+    public CompletableFuture<Reply<DecommissionStatus>> decommissionProgress(int brokerId) {
+        return decommission(
+                DecommissionBrokerRequest.newBuilder()
+                        .setBrokerId(brokerId)
+                        .setValidateOnly(true)
+                        .build(),
+                "cannot follow the decommissioning of broker " + brokerId);
+    }
+
     public CompletableFuture<Reply<DecommissionStatus>> cancelDecommission(int brokerId) {
         return decommission(
                 DecommissionBrokerRequest.newBuilder()
