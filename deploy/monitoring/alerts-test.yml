@@ -162,6 +162,20 @@ tests:
           - labels: '{alertname="TaffrailPartitionsUnderReplicated"}'
             value: 1
 
+  - name: partitions that lack replicas
+    interval: 1m
+    input_series:
+      - series: taffrail_controller_partitions_lacking_replicas{instance="n1:9652"}
+        values: 2x20
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailPartitionsLackReplicas", alertstate="firing"}
+        eval_time: 14m
+      - expr: count by (alertname) (ALERTS{alertname="TaffrailPartitionsLackReplicas", alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - labels: '{alertname="TaffrailPartitionsLackReplicas"}'
+            value: 1
+
   - name: a possible loss until it is accepted, a failed journal, and one that is full for a moment
     interval: 15s
     input_series:

@@ -57,6 +57,7 @@
           <td>
             @if(partition.leaderId().isEmpty())<span class="badge bad">no leader</span>
             @else<span class="badge ${inSync < partition.effectiveMinIsr() ? "bad" : inSync < partition.replicas().size() ? "warn" : "good"}">${inSync} of ${partition.replicas().size()}</span>@endif
+            @if(partition.targetReplicaCount() < topic.replicationFactor())<span class="badge warn">should have ${topic.replicationFactor()}</span>@endif
           </td>
           <td class="num">${count(row.start())}</td>
           <td class="num">${count(row.end())}</td>

@@ -121,6 +121,19 @@ groups:
             for good, run `taffrail broker decommission ID`, which copies its replicas to other brokers.
           manual: docs/operations.md#taffrailpartitionsunderreplicated
 
+      - alert: TaffrailPartitionsLackReplicas
+        expr: max by (cluster) (taffrail_controller_partitions_lacking_replicas) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} partitions have fewer replicas than their topic should have."
+          description: They tolerate fewer failures than the replication factor promises. This does not end by itself.
+          runbook: >-
+            Run `taffrail cluster health`: it names the partitions. `taffrail topic alter TOPIC --replication-factor R` adds the
+            missing replicas.
+          manual: docs/operations.md#taffrailpartitionslackreplicas
+
       - alert: TaffrailCommittedRecordsMissing
         expr: max by (cluster) (taffrail_controller_partitions_contradicted) > 0
         for: 1m

@@ -166,6 +166,8 @@ final class ClusterQueries {
             }
         }
         HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
+        AssignmentHealth.lackingReplicas(image).ifPresent(verdict::addProblems);
+        AssignmentHealth.stalledMoves(image).ifPresent(verdict::addNotices);
         return verdict.addAllNotices(HealthNotices.ofRacks(image, facts.controllerIds().get()))
                 .setHealthy(verdict.getProblemsCount() == 0);
     }

@@ -9,6 +9,7 @@ import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.api.v1.ClusterHealth;
+import io.taffrail.broker.admin.AssignmentHealth;
 import io.taffrail.broker.admin.HealthFigures;
 import io.taffrail.broker.admin.PartitionLoss;
 import io.taffrail.broker.replication.LedPartition;
@@ -201,6 +202,11 @@ final class PartitionMetrics implements MultiCollector {
                         "partitions_under_replicated",
                         "Partitions that have a replica outside the ISR",
                         health.getUnderReplicatedPartitionCount()));
+        metrics.add(
+                ofCluster(
+                        "partitions_lacking_replicas",
+                        "Partitions with fewer replicas than their topic's replication factor",
+                        AssignmentHealth.countLacking(image)));
         metrics.add(
                 ofCluster(
                         "partitions_contradicted",

@@ -11,6 +11,7 @@ import io.taffrail.controller.decide.Command.PartitionSelector;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
 import io.taffrail.controller.decide.Ledger;
+import io.taffrail.model.cluster.MetadataChange.BrokerChanged;
 import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -84,5 +85,32 @@ class HealthFiguresTest {
 
         assertThat(HealthFigures.of(moving).getUnderReplicatedPartitionCount()).isEqualTo(1);
         assertThat(HealthFigures.outOfSync(moving)).containsOnlyKeys(3);
+    }
+
+    @Test
+    void aPartitionLacksReplicasUntilAMoveAddsThem() {
+        MetadataImage image =
+                moved(
+                        SampleCluster.withTopic(
+                                SampleCluster.withBrokers(1, 2, 3), TOPIC, 2, 1, 2, 3),
+                        1);
+
+        var problem = AssignmentHealth.lackingReplicas(image).orElseThrow();
+        assertThat(problem.getSummary())
+                .isEqualTo(
+                        "1 partition with fewer replicas than the replication factor (orders-0)");
+        assertThat(problem.getAdvice()).contains("topic alter orders --replication-factor 3");
+        assertThat(AssignmentHealth.lackingReplicas(moved(image, 1, 2, 3))).isEmpty();
+    }
+
+    @Test
+    void namesTheBrokerThatAMoveWaitsFor() {
+        MetadataImage image =
+                moved(SampleCluster.withTopic(SampleCluster.withBrokers(1, 2), TOPIC, 1, 1), 2);
+        assertThat(AssignmentHealth.stalledMoves(image)).isEmpty();
+
+        image = image.apply(new BrokerChanged(SampleCluster.broker(2).withReadOnly(true)));
+        assertThat(AssignmentHealth.stalledMoves(image).orElseThrow().getAdvice())
+                .contains("brokers [2]");
     }
 }

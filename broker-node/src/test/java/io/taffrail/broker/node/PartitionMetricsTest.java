@@ -110,4 +110,17 @@ class PartitionMetricsTest {
                         "taffrail_partition_offline{partition=\"0\",topic=\"orders\"} 0.0",
                         "taffrail_partition_offline{partition=\"1\",topic=\"orders\"} 1.0");
     }
+
+    @Test
+    void countsPartitionsThatLackReplicas() {
+        MetadataImage image =
+                SampleCluster.after(
+                        SampleCluster.withTopic(
+                                SampleCluster.withBrokers(1, 2, 3), TOPIC, 2, 1, 2, 3),
+                        new PartitionChanged(
+                                SampleCluster.partition(SampleCluster.topicId(TOPIC), 1, 1)));
+
+        assertThat(scrape(Optional.empty(), Optional.of(() -> image)))
+                .contains("taffrail_controller_partitions_lacking_replicas 1.0");
+    }
 }

@@ -109,6 +109,14 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
+    private void warnOfLackingReplicas(Wanted wanted, Map<String, TopicDescription> topics) {
+        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
+            Optional.ofNullable(topics.get(topic.value().name()))
+                    .flatMap(present -> Difference.unmendedLack(topic.value(), present))
+                    .ifPresent(warning -> streams.err().println(place(topic.line()) + warning));
+        }
+    }
+
     private String place(int line) {
         return "%s, line %d: ".formatted(file, line);
     }
@@ -136,6 +144,7 @@ public final class ApplyCommand implements Callable<Integer> {
                         namesAccess
                                 ? TaffrailClient.await(admin.describeAccess())
                                 : AccessPolicy.EMPTY); // it needs a permission
+        warnOfLackingReplicas(wanted, topics);
         Changer changer = new Changer(RemoteAdmin.of(admin));
         Map<Change, Forecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -68,7 +69,14 @@ sealed interface Change {
         }
     }
 
-    record AddReplicas(int line, String topic, int from, int to) implements Change {
+    /**
+     * Addition of replicas.
+     *
+     * @param from lowest number of replicas that a partition has
+     * @param partitions those with fewer than {@code to}; the others keep all of theirs
+     */
+    record AddReplicas(int line, String topic, int from, int to, Set<Integer> partitions)
+            implements Change {
         @Override
         public Description describe() {
             return new Description("change", "topic", topic, "replicas " + from + " -> " + to);

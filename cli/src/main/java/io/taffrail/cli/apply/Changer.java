@@ -91,7 +91,9 @@ final class Changer {
 
     private void addReplicas(Change.AddReplicas add, boolean validateOnly) {
         List<PartitionReassignment> moves =
-                await(admin.planReplicationFactor(add.topic(), add.to())).reassignments();
+                await(admin.planReplicationFactor(add.topic(), add.to())).reassignments().stream()
+                        .filter(move -> add.partitions().contains(move.partition().partition()))
+                        .toList();
         if (moves.isEmpty()) {
             return;
         }

@@ -4,6 +4,7 @@ package io.taffrail.cli.apply;
 import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.access.AccessPolicy;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /** Decision on what a cluster lacks of a file. It never decides to delete. Pure. */
 final class Difference {
@@ -132,8 +134,9 @@ final class Difference {
                         wanted.replicationFactor(),
                         name,
                         "replicas, and apply deletes none. Use 'taffrail topic alter --replication-factor'");
-        moreReplicas.ifPresent(
-                to -> changes.add(new Change.AddReplicas(to.line(), name, replicas, to.value())));
+        wanted.replicationFactor()
+                .flatMap(to -> missingReplicas(present, to))
+                .ifPresent(changes::add);
         settings(wanted, present, moreReplicas.map(At::value).orElse(replicas))
                 .ifPresent(changes::add);
         int partitions = present.partitionCount();
@@ -144,6 +147,40 @@ final class Difference {
                                         new Change.AddPartitions(
                                                 to.line(), name, partitions, to.value())));
         return changes;
+    }
+
+    /** Counts the replicas of each partition, because a cancelled change leaves some with fewer. */
+    private static Optional<Change> missingReplicas(TopicDescription present, At<Integer> wanted) {
+        List<PartitionDescription> lacking = lacking(present, wanted.value());
+        Set<Integer> numbers =
+                lacking.stream().map(PartitionDescription::partition).collect(Collectors.toSet());
+        return lacking.stream()
+                .map(PartitionDescription::targetReplicaCount)
+                .min(Integer::compare)
+                .map(
+                        fewest ->
+                                new Change.AddReplicas(
+                                        wanted.line(),
+                                        present.topic(),
+                                        fewest,
+                                        wanted.value(),
+                                        numbers));
+    }
+
+    /** Returns a warning if a topic lacks replicas, and the file does not say how many it wants. */
+    static Optional<String> unmendedLack(Wanted.Topic wanted, TopicDescription present) {
+        int factor = present.replicationFactor();
+        return wanted.replicationFactor().isPresent() || lacking(present, factor).isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        "topic '%s' has partitions with fewer than its %d replicas. Set replicationFactor to add them"
+                                .formatted(wanted.name(), factor));
+    }
+
+    private static List<PartitionDescription> lacking(TopicDescription topic, int replicas) {
+        return topic.partitions().stream()
+                .filter(each -> each.targetReplicaCount() < replicas)
+                .toList();
     }
 
     private static Optional<At<Integer>> above(

@@ -27,11 +27,11 @@ public final class TopicTables {
     /** Writes the topic, its settings and its partitions. */
     public static void write(TopicDescription topic, OutputStream out) throws IOException {
         String head =
-                "%s: partitions %d, replicas of each %d, partitioner %s, id %s%n%n"
+                "%s: partitions %d, %s, partitioner %s, id %s%n%n"
                         .formatted(
                                 topic.topic(),
                                 topic.partitionCount(),
-                                topic.replicationFactor(),
+                                replicas(topic),
                                 PlainText.line(topic.partitioner()),
                                 topic.topicId());
         out.write(head.getBytes(UTF_8));
@@ -49,10 +49,22 @@ public final class TopicTables {
         }
     }
 
+    private static String replicas(TopicDescription topic) {
+        int factor = topic.replicationFactor();
+        long lacking =
+                topic.partitions().stream()
+                        .filter(each -> each.targetReplicaCount() < factor)
+                        .count();
+        return lacking == 0
+                ? "replicas of each " + factor
+                : "replication factor %d (partitions with fewer replicas: %d)"
+                        .formatted(factor, lacking);
+    }
+
     /** Writes only the topic's partitions. */
     public static void writePartitions(TopicDescription topic, OutputStream out)
             throws IOException {
-        partitions(topic.partitions()).writeTo(out);
+        partitions(topic.partitions(), topic.replicationFactor()).writeTo(out);
     }
 
     static Table configs(List<ConfigEntry> configs) {
@@ -67,7 +79,7 @@ public final class TopicTables {
         return table;
     }
 
-    private static Table partitions(List<PartitionDescription> partitions) {
+    private static Table partitions(List<PartitionDescription> partitions, int factor) {
         Table table =
                 new Table(
                         "PARTITION",
@@ -94,7 +106,7 @@ public final class TopicTables {
                     cell(offsets.map(PartitionOffsets::logStartOffset)),
                     cell(offsets.flatMap(o -> o.highWatermark().stream().boxed().findFirst())),
                     lags(partition),
-                    String.join("; ", notes(partition)));
+                    String.join("; ", notes(partition, factor)));
         }
         return table;
     }
@@ -160,6 +172,14 @@ public final class TopicTables {
                 .map(ReplicaDescription::progress)
                 .map(progress -> progress.map(p -> Long.toString(p.lagRecords())).orElse("?"))
                 .collect(Collectors.joining(","));
+    }
+
+    private static List<String> notes(PartitionDescription partition, int factor) {
+        List<String> notes = new ArrayList<>(notes(partition));
+        if (partition.targetReplicaCount() < factor) {
+            notes.add("only %d of %d replicas".formatted(partition.targetReplicaCount(), factor));
+        }
+        return notes;
     }
 
     /** Returns remarks about a partition, or an empty list if there are none. */

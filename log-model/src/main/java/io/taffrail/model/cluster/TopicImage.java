@@ -3,6 +3,7 @@ package io.taffrail.model.cluster;
 
 import static io.taffrail.model.Invariants.check;
 
+import java.util.List;
 import java.util.Optional;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
@@ -18,6 +19,19 @@ public record TopicImage(TopicEntry topic, PVector<PartitionEntry> partitions) {
         return partition >= 0 && partition < partitions.size()
                 ? Optional.of(partitions.get(partition))
                 : Optional.empty();
+    }
+
+    /**
+     * Returns the partitions with fewer replicas than the topic should have, even after their
+     * moves.
+     */
+    public List<PartitionEntry> lackingReplicas() {
+        return partitions.stream()
+                .filter(
+                        each ->
+                                each.replicas().size() - each.removing().size()
+                                        < topic.replicationFactor())
+                .toList();
     }
 
     TopicImage with(TopicEntry changed) {

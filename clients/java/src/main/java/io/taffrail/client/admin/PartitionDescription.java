@@ -79,4 +79,12 @@ public record PartitionDescription(
                 offsets,
                 Optional.empty());
     }
+
+    /**
+     * Returns the number of replicas that the partition has when its reassignment, if any, has
+     * ended.
+     */
+    public int targetReplicaCount() {
+        return replicas.size() - removingBrokerIds.size();
+    }
 }

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.MoveObstacles;
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * Findings about changes of replicas that have not ended. Each method walks over all partitions.
+ */
+public final class AssignmentHealth {
+    private static final int NAMED = 3;
+
+    private AssignmentHealth() {}
+
+    /** Returns the number of partitions with fewer replicas than their topic should have. */
+    public static int countLacking(MetadataImage image) {
+        return topics(image).mapToInt(topic -> topic.lackingReplicas().size()).sum();
+    }
+
+    static Optional<HealthProblem> lackingReplicas(MetadataImage image) {
+        List<TopicImage> topics =
+                topics(image).filter(topic -> !topic.lackingReplicas().isEmpty()).toList();
+        if (topics.isEmpty()) {
+            return Optional.empty();
+        }
+        List<PartitionEntry> lacking =
+                topics.stream().flatMap(topic -> topic.lackingReplicas().stream()).toList();
+        String advice =
+                "a change of replicas was cancelled, or covered only some partitions. Run 'taffrail topic alter %s --replication-factor %d'%s"
+                        .formatted(
+                                topics.get(0).topic().name(),
+                                topics.get(0).topic().replicationFactor(),
+                                topics.size() > 1 ? ", and do the same for the other topics" : "");
+        return Optional.of(
+                describe(
+                        lacking, "with fewer replicas than the replication factor", advice, image));
+    }
+
+    /**
+     * Returns a notice. The broker or the missing leader that is the cause is a problem already.
+     */
+    static Optional<HealthProblem> stalledMoves(MetadataImage image) {
+        List<PartitionEntry> stalled =
+                topics(image)
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(each -> MoveObstacles.isStalled(each, image))
+                        .toList();
+        if (stalled.isEmpty()) {
+            return Optional.empty();
+        }
+        Set<Integer> awaited = new TreeSet<>();
+        stalled.forEach(each -> awaited.addAll(MoveObstacles.awaitedBrokers(each, image)));
+        String advice =
+                awaited.isEmpty()
+                        ? "there is no leader to copy from. Start the brokers that have the records"
+                        : "the brokers "
+                                + awaited
+                                + " are down, full or without their disk. Repair or decommission them, or run 'taffrail cluster reassign' with --to or --cancel";
+        return Optional.of(describe(stalled, "whose reassignment cannot end", advice, image));
+    }
+
+    private static Stream<TopicImage> topics(MetadataImage image) {
+        return image.topicIdsByName().values().stream().map(id -> image.topic(id).orElseThrow());
+    }
+
+    private static HealthProblem describe(
+            List<PartitionEntry> partitions, String state, String advice, MetadataImage image) {
+        int count = partitions.size();
+        List<String> names = new ArrayList<>();
+        for (PartitionEntry each : partitions.subList(0, Math.min(NAMED, count))) {
+            names.add(
+                    image.topic(each.topicId()).orElseThrow().topic().name()
+                            + "-"
+                            + each.partition());
+        }
+        String summary =
+                "%d partition%s %s (%s%s)"
+                        .formatted(
+                                count,
+                                count == 1 ? "" : "s",
+                                state,
+                                String.join(", ", names),
+                                count > NAMED ? ", ..." : "");
+        return HealthProblem.newBuilder().setSummary(summary).setAdvice(advice).build();
+    }
+}
