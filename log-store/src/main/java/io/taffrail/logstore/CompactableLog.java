@@ -2,6 +2,7 @@
 package io.taffrail.logstore;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.segment.Segment;
 import java.io.IOException;
 import java.util.List;
@@ -75,11 +76,17 @@ final class CompactableLog {
                 .isPresent();
     }
 
-    void compactedTo(long endOffset, long generation) throws IOException {
+    TombstoneAges tombstoneAges() {
+        return claims.tombstoneAges();
+    }
+
+    /** Stores how far the log is compacted, and the ages of the tombstones below that. */
+    void compactedTo(long endOffset, TombstoneAges ages, long generation) throws IOException {
         changes.runInUpkeep(
                 () -> {
                     requireGeneration(generation);
-                    claims.raiseCompactedEnd(endOffset);
+                    claims.noteCompaction(
+                            endOffset, ages, log.config().compactionPolicy().storesTombstoneAges());
                     segments.deleteMergedSnapshots(
                             Math.min(endOffset, groupCommit.durableEndOffset()));
                 });

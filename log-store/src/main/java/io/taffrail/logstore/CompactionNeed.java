@@ -1,52 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.segment.Segment;
+import io.taffrail.logstore.segment.SegmentSummary;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
- * Knowledge of when a log needs its next pass of compaction. Each pass reads and writes all closed
- * segments. After one that changed nothing, the next has work only if its input differs, or if a
- * tombstone may be removed by then. Thread-safe.
+ * Knowledge of when a {@link LogCompactor} has work in a log: new segments are due ({@link
+ * CompactionSchedule}), or tombstones begin or cease to age ({@link TombstoneAges}). Thread-safe.
  */
 public final class CompactionNeed {
-    /** State of the log on which the result of a pass depends. */
-    record Input(
-            List<Segment> segments,
-            LogConfig config,
-            long generation,
-            long logStartOffset,
-            long compactedEndOffset) {}
+    /** Offset that is valid until the log is truncated. */
+    private record Declined(long endOffset, long generation) {}
 
-    /**
-     * Pass that ran to its end.
-     *
-     * @param input state before it, so it matches the log only if the pass changed nothing
-     * @param youngUntilMs time until which all segments, tombstones and markers that it kept for
-     *     their age stay
-     * @param heldOffset lowest offset of those that it kept for other replicas
-     */
-    record Pass(Input input, long youngUntilMs, long heldOffset) {}
+    /** Expired tombstone that stays while no record follows it. */
+    private record LastRecord(long offset, long stableOffset) {}
 
     private final PartitionLog log;
-    private volatile Optional<Pass> last = Optional.empty();
+    private volatile long lastPassMs = Long.MIN_VALUE;
+    private volatile Declined declined = new Declined(0, 0);
+    private volatile LastRecord lastRecord = new LastRecord(-1, 0);
 
     CompactionNeed(PartitionLog log) {
         this.log = log;
-    }
-
-    Input input() {
-        return new Input(
-                log.compactable().segments(),
-                log.config(),
-                log.generation(),
-                log.logStartOffset(),
-                log.compactedEndOffset());
-    }
-
-    void completed(Pass pass) {
-        last = Optional.of(pass);
     }
 
     /** Returns whether {@link LogCompactor#run(long, long)} may change the log. */
@@ -55,21 +33,98 @@ public final class CompactionNeed {
     }
 
     /**
-     * Returns the time until which no pass is due, unless the log changes. It is in the past while
-     * a tombstone waits for other replicas. {@link Long#MAX_VALUE} means for ever.
+     * Returns the time until which no pass is due, unless the log changes or the disk gets full. It
+     * is in the past while a tombstone waits for other replicas. {@link Long#MAX_VALUE} means for
+     * ever.
      */
     public long idleUntilMs() {
         return idleUntilMs(Long.MAX_VALUE);
     }
 
     private long idleUntilMs(long tombstoneEndOffset) {
-        Input now = input();
-        if (now.segments().isEmpty()) {
-            return Long.MAX_VALUE;
+        CompactionSchedule schedule = schedule();
+        long dueMs =
+                Math.min(
+                        Math.min(requiredFromMs(schedule), quietFromMs(schedule)),
+                        tombstonesDueMs(tombstoneEndOffset));
+        return dueMs == Long.MIN_VALUE || dueMs == Long.MAX_VALUE ? dueMs : dueMs - 1;
+    }
+
+    /** Returns the size of the closed segments that wait for their first pass. */
+    public long backlogBytes() {
+        return schedule().dirtyBytes();
+    }
+
+    CompactionSchedule schedule() {
+        long compactedEndOffset = log.compactedEndOffset();
+        long cleanBytes = 0;
+        List<SegmentSummary> dirty = new ArrayList<>();
+        for (Segment segment : log.compactable().segments()) {
+            if (segment.endOffset() <= compactedEndOffset) {
+                cleanBytes += segment.summary().logBytes();
+            } else {
+                dirty.add(segment.summary());
+            }
         }
-        return last.filter(
-                        pass -> pass.input().equals(now) && pass.heldOffset() >= tombstoneEndOffset)
-                .map(Pass::youngUntilMs)
-                .orElse(Long.MIN_VALUE);
+        return new CompactionSchedule(log.config(), cleanBytes, dirty, lastPassMs);
+    }
+
+    long requiredFromMs(CompactionSchedule schedule) {
+        return schedule.dirty().isEmpty()
+                ? Long.MAX_VALUE
+                : schedule.requiredFromMs(log.environment().reserve().roomBytes());
+    }
+
+    long quietFromMs(CompactionSchedule schedule) {
+        long lastAppendMs = Long.MIN_VALUE;
+        for (Segment segment : log.segments()) {
+            lastAppendMs = segment.isEmpty() ? lastAppendMs : segment.summary().maxAppendTimeMs();
+        }
+        Declined last = declined;
+        return schedule.quietFromMs(
+                lastAppendMs, last.generation == log.generation() ? last.endOffset : 0);
+    }
+
+    private long tombstonesDueMs(long tombstoneEndOffset) {
+        long endOffset = Math.min(log.compactedEndOffset(), tombstoneEndOffset);
+        TombstoneAges ages = ages();
+        if (ages.lacksMarkBelow(endOffset)) {
+            return Long.MIN_VALUE;
+        }
+        return segmentsWithTombstones(endOffset).isEmpty()
+                ? Long.MAX_VALUE
+                : ages.nextExpiryMs(log.config().deleteRetention());
+    }
+
+    /** Returns the ages of the tombstones that retention has left. */
+    TombstoneAges ages() {
+        TombstoneAges ages = log.compactable().tombstoneAges();
+        return ages.startingAt(Math.max(ages.firstOffset(), log.segments().get(0).baseOffset()));
+    }
+
+    /**
+     * Returns the segments that may have tombstones or markers to remove below {@code endOffset}.
+     */
+    List<Segment> segmentsWithTombstones(long endOffset) {
+        long first = ages().firstOffset();
+        if (first >= endOffset || lastRecord.equals(new LastRecord(first, log.stableOffset()))) {
+            return List.of();
+        }
+        return log.compactable().segments().stream()
+                .filter(each -> each.endOffset() > first && each.baseOffset() < endOffset)
+                .toList();
+    }
+
+    void passEnded(long nowMs) {
+        lastPassMs = nowMs;
+    }
+
+    /** Notes that a pass up to {@code endOffset} would write too much for a quiet log. */
+    void declined(long endOffset, long generation) {
+        declined = new Declined(endOffset, generation);
+    }
+
+    void keptLastRecord(long offset, long stableOffset) {
+        lastRecord = new LastRecord(offset, stableOffset);
     }
 }

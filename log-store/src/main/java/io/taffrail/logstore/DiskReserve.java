@@ -46,18 +46,37 @@ public final class DiskReserve {
      * there is not enough.
      */
     synchronized boolean take(long bytes) {
+        if (bytes > roomBytes()) {
+            refusedBytes = bytes;
+            return false;
+        }
+        roomBytes -= bytes;
+        return true;
+    }
+
+    /** Returns the free bytes above the reserve. Negative if a part of the reserve is in use. */
+    synchronized long roomBytes() {
         long now = clock.nanoTime();
         if (!asked || now - askedAtNanos >= ASK_EVERY_NANOS) {
             ask();
             askedAtNanos = now;
             asked = true;
         }
-        if (bytes > roomBytes) {
-            refusedBytes = bytes;
-            return false;
-        }
-        roomBytes -= bytes;
-        return true;
+        return roomBytes;
+    }
+
+    /**
+     * Returns how much compaction may still write of a copy. Asks the file system.
+     *
+     * @param freesSpace whether the copy replaces at least twice its size. It may then borrow a
+     *     quarter of the reserve, because otherwise a disk that is full of superseded records would
+     *     stay full
+     */
+    synchronized long roomForCopy(boolean freesSpace) {
+        ask();
+        return freesSpace
+                ? Math.max(roomBytes, roomBytes + reserveBytes / 4)
+                : roomBytes; // max, because unknown room would overflow
     }
 
     private void ask() {

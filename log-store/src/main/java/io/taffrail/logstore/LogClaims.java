@@ -3,6 +3,7 @@ package io.taffrail.logstore;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.logstore.recovery.Checkpoint;
@@ -36,6 +37,8 @@ final class LogClaims {
     private volatile long tombstoneHorizon;
     private volatile long compactedEndOffset;
 
+    private volatile TombstoneAges tombstoneAges;
+    private volatile boolean storesAges = true;
     private volatile Checkpoint stored;
 
     LogClaims(
@@ -56,6 +59,7 @@ final class LogClaims {
                         Math.min(fsyncedEnd.highWatermark(), logEndOffset));
         this.tombstoneHorizon = checkpoint.tombstoneHorizon();
         this.compactedEndOffset = checkpoint.compactedEndOffset();
+        this.tombstoneAges = checkpoint.tombstoneAges();
     }
 
     long logStartOffset() {
@@ -72,6 +76,10 @@ final class LogClaims {
 
     long compactedEndOffset() {
         return compactedEndOffset;
+    }
+
+    TombstoneAges tombstoneAges() {
+        return tombstoneAges;
     }
 
     /** Returns the key for this log's records in the journal, if it has one. */
@@ -134,8 +142,14 @@ final class LogClaims {
         write();
     }
 
-    /** Raises the offset up to which the log was compacted. Durable when it returns. */
-    void raiseCompactedEnd(long offset) throws IOException {
+    /**
+     * Raises the offset up to which the log was compacted, and sets the ages of the tombstones
+     * below it. Durable when it returns, the ages only with {@code store}.
+     */
+    synchronized void noteCompaction(long offset, TombstoneAges ages, boolean store)
+            throws IOException {
+        tombstoneAges = ages;
+        storesAges = store;
         compactedEndOffset = Math.max(compactedEndOffset, Math.min(offset, highWatermark));
         write();
     }
@@ -198,7 +212,10 @@ final class LogClaims {
      */
     synchronized void lowerTo(long endOffset) throws IOException {
         highWatermark = Math.min(highWatermark, endOffset);
-        compactedEndOffset = Math.min(compactedEndOffset, endOffset);
+        if (endOffset < compactedEndOffset) {
+            compactedEndOffset = endOffset;
+            tombstoneAges = TombstoneAges.UNKNOWN;
+        }
         recoveryPoint = Math.min(recoveryPoint, endOffset);
         write(logStartOffset, Checkpoint.NO_JOURNAL_KEY);
         fsyncedEnd.lower(endOffset);
@@ -214,6 +231,7 @@ final class LogClaims {
         highWatermark = leader.offset();
         tombstoneHorizon = leader.tombstoneHorizon();
         compactedEndOffset = 0;
+        tombstoneAges = TombstoneAges.UNKNOWN;
         fsyncedEnd.lower(leader.offset());
         write();
     }
@@ -250,7 +268,8 @@ final class LogClaims {
                 committed,
                 tombstoneHorizon,
                 compactedEndOffset,
-                newJournalKey);
+                newJournalKey,
+                storesAges ? tombstoneAges : TombstoneAges.UNKNOWN);
     }
 
     /**

@@ -20,11 +20,12 @@ import java.util.function.Consumer;
  * @param segmentAge age of the active segment's first entry at which the segment is closed
  * @param retentionAge time that a segment is kept after its last append; empty means forever
  * @param retentionBytes size of the log that is kept; empty means no limit
- * @param deleteRetention time that a tombstone is kept after it was appended
+ * @param deleteRetention time that a tombstone is kept after every replica has compacted past it
  * @param maxMessageBytes size of the largest entry that is accepted, as stored
  * @param indexIntervalBytes bytes of log for each slot of an index
  * @param minCompactionLag time after its append in which compaction leaves a record alone
  * @param maxTimestampAhead time by which a producer's timestamp may be ahead of the clock
+ * @param compactionPolicy how long closed segments may wait for their compaction
  */
 public record LogConfig(
         FlushPolicy flush,
@@ -39,7 +40,8 @@ public record LogConfig(
         int maxMessageBytes,
         int indexIntervalBytes,
         Duration minCompactionLag,
-        Duration maxTimestampAhead) {
+        Duration maxTimestampAhead,
+        CompactionPolicy compactionPolicy) {
 
     public static final LogConfig DEFAULT =
             new LogConfig(
@@ -60,6 +62,9 @@ public record LogConfig(
      * against zip bombs.
      */
     private static final int MAX_EXPANSION = 32;
+
+    /** Limit for reading a stored batch, which may be from a time with other settings. */
+    static final int MAX_DECOMPRESSED_BYTES = Integer.MAX_VALUE - 64;
 
     public LogConfig {
         require(segmentBytes >= 1 << 10, "segment.bytes", segmentBytes, "at least 1024");
@@ -95,6 +100,38 @@ public record LogConfig(
                 "message.timestamp.after.max.ms",
                 maxTimestampAhead,
                 "at least 0");
+    }
+
+    /** Creates settings with {@link CompactionPolicy#EAGER}. */
+    public LogConfig(
+            FlushPolicy flush,
+            TimestampType timestampType,
+            boolean compact,
+            boolean delete,
+            int segmentBytes,
+            Duration segmentAge,
+            Optional<Duration> retentionAge,
+            OptionalLong retentionBytes,
+            Duration deleteRetention,
+            int maxMessageBytes,
+            int indexIntervalBytes,
+            Duration minCompactionLag,
+            Duration maxTimestampAhead) {
+        this(
+                flush,
+                timestampType,
+                compact,
+                delete,
+                segmentBytes,
+                segmentAge,
+                retentionAge,
+                retentionBytes,
+                deleteRetention,
+                maxMessageBytes,
+                indexIntervalBytes,
+                minCompactionLag,
+                maxTimestampAhead,
+                CompactionPolicy.EAGER);
     }
 
     /** Creates settings without a lag of compaction, and without a limit for timestamps. */
@@ -134,7 +171,7 @@ public record LogConfig(
 
     BatchLimits batchLimits() {
         long decompressed =
-                Math.min((long) maxMessageBytes * MAX_EXPANSION, Integer.MAX_VALUE - 64);
+                Math.min((long) maxMessageBytes * MAX_EXPANSION, MAX_DECOMPRESSED_BYTES);
         return new BatchLimits(maxMessageBytes, (int) decompressed, compact);
     }
 
@@ -172,6 +209,10 @@ public record LogConfig(
                 });
     }
 
+    public LogConfig withCompactionPolicy(CompactionPolicy value) {
+        return with(draft -> draft.compactionPolicy = value);
+    }
+
     public LogConfig withMaxMessageBytes(int value) {
         return with(draft -> draft.maxMessageBytes = value);
     }
@@ -200,6 +241,7 @@ public record LogConfig(
         private int indexIntervalBytes;
         private Duration minCompactionLag;
         private final Duration maxTimestampAhead;
+        private CompactionPolicy compactionPolicy;
 
         private Draft(LogConfig from) {
             flush = from.flush;
@@ -215,6 +257,7 @@ public record LogConfig(
             indexIntervalBytes = from.indexIntervalBytes;
             minCompactionLag = from.minCompactionLag;
             maxTimestampAhead = from.maxTimestampAhead;
+            compactionPolicy = from.compactionPolicy;
         }
 
         private LogConfig finished() {
@@ -231,7 +274,8 @@ public record LogConfig(
                     maxMessageBytes,
                     indexIntervalBytes,
                     minCompactionLag,
-                    maxTimestampAhead);
+                    maxTimestampAhead,
+                    compactionPolicy);
         }
     }
 }

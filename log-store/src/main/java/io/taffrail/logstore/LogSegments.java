@@ -370,7 +370,6 @@ final class LogSegments {
     Optional<Segment> replace(List<Segment> originals, CompactionSwap swap) throws IOException {
         int first = current.indexOf(originals.get(0));
         if (first < 0 || first + originals.size() >= current.size()) {
-            swap.abandon();
             return Optional.empty();
         }
         Segment replacement;

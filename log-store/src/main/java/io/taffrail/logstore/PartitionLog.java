@@ -760,7 +760,7 @@ public final class PartitionLog implements AutoCloseable {
                         RecordBatchLayout.recordsBytes(entry, at));
         return Compression.byId(RecordBatchLayout.compressionId(entry, at))
                 .orElseThrow()
-                .decompress(records, config.batchLimits().maxDecompressedBytes());
+                .decompress(records, LogConfig.MAX_DECOMPRESSED_BYTES);
     }
 
     // High watermark, log start and log end
@@ -935,6 +935,10 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     // For other classes of this package
+
+    LogEnvironment environment() {
+        return environment;
+    }
 
     SegmentContext context() {
         return context;

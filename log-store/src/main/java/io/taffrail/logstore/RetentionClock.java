@@ -67,6 +67,17 @@ public final class RetentionClock {
     }
 
     /**
+     * Returns the time to store as the beginning of an age. It leaves out a step back, whose
+     * correction would otherwise count as time that has passed.
+     */
+    synchronized long latestMs() {
+        long wallMs = clock.wallMs();
+        long elapsedMs = (clock.nanoTime() - startNanos) / 1_000_000;
+        follow(wallMs - elapsedMs, elapsedMs);
+        return courseMs + elapsedMs;
+    }
+
+    /**
      * Returns the time without the jumps that are younger than {@code age}, or empty if none is.
      */
     private OptionalLong timeBeforeJumps(long wallMs, Duration age) {

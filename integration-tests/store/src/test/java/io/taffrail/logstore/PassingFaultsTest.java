@@ -80,6 +80,8 @@ class PassingFaultsTest {
             log.appendAsLeader(SampleBatches.batch(7, 0, 0, "deleted="), 0);
             assertThat(log.logEndOffset()).as("the end after a retry").isOne();
 
+            log.appendAsLeader(SampleBatches.batch("later=1"), 0); // the last record always stays
+            log.advanceHighWatermark(2);
             clock.advance(day.plusMillis(1));
             assertThat(log.timeForExpiry(time, day)).isEqualTo(clock.wallMs());
             assertThat(compactor.run(log.timeForExpiry(time, day), 1).tombstonesDropped()).isOne();

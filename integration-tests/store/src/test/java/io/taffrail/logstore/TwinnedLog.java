@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -43,6 +44,7 @@ final class TwinnedLog {
     int epoch = 1;
 
     private final Random random;
+    private final NavigableMap<Long, Long> compactedAtMs = new TreeMap<>(); // by end offset
     private final SimulatedDisk disk;
     private final SimulatedClock clock;
     private final LogConfig config;
@@ -543,6 +545,8 @@ final class TwinnedLog {
         if (!narrow) {
             assertThat(result.compactedEndOffset()).isGreaterThanOrEqualTo(compactable);
         }
+        compactedAtMs.tailMap(before, false).clear(); // after a truncation
+        compactedAtMs.putIfAbsent(result.compactedEndOffset(), clock.wallMs());
         List<Entry> left = LogContents.readAll(log);
         LogContents.checkChain(left, true);
         checkRewritten(left, result.compactedEndOffset());
@@ -551,6 +555,12 @@ final class TwinnedLog {
         kept.addAll(left);
         twin.compacted(kept);
         checkAll();
+    }
+
+    /** Returns whether delete.retention.ms has passed since the first pass over a tombstone. */
+    private boolean hasExpired(Entry.Record tombstone) {
+        return clock.wallMs() - compactedAtMs.higherEntry(tombstone.offset()).getValue()
+                >= config.deleteRetention().toMillis();
     }
 
     /** Returns the entries below the log start that are still in the first segment. */
@@ -598,7 +608,7 @@ final class TwinnedLog {
                 if (record.value() == null
                         && record.offset() < tombstoneEnd
                         && record.offset() < log.tombstoneHorizon()
-                        && isOlder(entry, config.deleteRetention())) {
+                        && hasExpired(record)) {
                     expected.remove(record.key());
                 } else if (newer.containsKey(record.key())) {
                     expected.remove(record.key());

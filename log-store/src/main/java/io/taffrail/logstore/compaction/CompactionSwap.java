@@ -4,10 +4,9 @@ package io.taffrail.logstore.compaction;
 import io.taffrail.logstore.files.Directory;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
-import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
-import io.taffrail.logstore.segment.SegmentSummary;
+import io.taffrail.logstore.segment.SegmentDraft;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -19,10 +18,9 @@ import java.util.Optional;
  * originals or the new one.
  *
  * @param baseOffsets base offsets of the originals, in order; the new segment gets the first one
- * @param summary summary of the new segment
+ * @param draft the new segment
  */
-public record CompactionSwap(
-        SegmentContext context, List<Long> baseOffsets, SegmentSummary summary) {
+public record CompactionSwap(SegmentContext context, List<Long> baseOffsets, SegmentDraft draft) {
     /** Suffix of a rewritten segment that has not replaced the originals yet. */
     public static final String SUFFIX = ".compacted";
 
@@ -61,14 +59,19 @@ public record CompactionSwap(
         files.rename(newFile(context, first), context.file(first, SegmentContext.LOG_SUFFIX));
         directory.sync();
         deleteOthers(context, baseOffsets, directory);
-        Segment replacement = Segment.closed(context, first, summary);
-        replacement.writeIndexes(Depth.HEADERS); // compaction has just verified each entry
-        return replacement;
+        return draft.finish();
     }
 
-    /** Cancels the swap before anything was replaced. */
-    public void abandon() throws IOException {
-        context.files().delete(newFile(context, baseOffsets.get(0)));
+    /**
+     * Deletes a rewritten segment, if there is one. It must stay once a swap is announced, because
+     * {@link #recover} would take its absence for a rename, and delete originals.
+     */
+    public static void deleteUnannounced(SegmentContext context, long baseOffset)
+            throws IOException {
+        Path file = newFile(context, baseOffset);
+        if (context.files().exists(file) && !context.files().exists(note(context).path())) {
+            context.files().delete(file);
+        }
     }
 
     private static void deleteOthers(

@@ -4,6 +4,7 @@ package io.taffrail.logstore.compaction;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 
 /**
  * Map from each key to its latest offset, with bounded memory: 24 bytes for each key of any size.
@@ -58,6 +59,12 @@ public final class OffsetMap {
     /** Returns the latest offset of {@code key}, or -1 if the key is unknown. */
     public long latestOffset(ByteBuffer key) {
         return slots[find(key) + 2] - 1;
+    }
+
+    /** Forgets all keys. */
+    public void clear() {
+        Arrays.fill(slots, 0);
+        keys = 0;
     }
 
     public int size() {

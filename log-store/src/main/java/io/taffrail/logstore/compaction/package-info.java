@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Parts of compaction (P22) that do not depend on the state of a log: the latest offset of each
- * key, and the replacement of segments by rewritten ones.
+ * Parts of compaction (P22) that do not depend on the state of a log: superseded records, the ages
+ * of tombstones, the choice of segments to write, and the replacement of segments by rewritten
+ * ones.
  *
  * <p>Segments are replaced in steps, so that a crash does no harm:
  *

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.recovery;
 
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
@@ -27,6 +28,7 @@ import java.util.Optional;
  * @param compactedEndOffset offset below which everything was compacted
  * @param journalKey key of this log's records in the journal (P25); {@link #NO_JOURNAL_KEY} if the
  *     segments hold everything that was acknowledged, and no record counts
+ * @param tombstoneAges when the tombstones below {@code compactedEndOffset} may be removed
  */
 public record Checkpoint(
         TopicPartition partition,
@@ -35,11 +37,32 @@ public record Checkpoint(
         long highWatermark,
         long tombstoneHorizon,
         long compactedEndOffset,
-        long journalKey) {
+        long journalKey,
+        TombstoneAges tombstoneAges) {
     public static final long NO_JOURNAL_KEY = 0;
     public static final String FILE_NAME = "checkpoint";
 
     private static final String KIND = "taffrail-checkpoint 1";
+
+    /** Creates a checkpoint without the ages of tombstones. */
+    public Checkpoint(
+            TopicPartition partition,
+            long recoveryPoint,
+            long logStartOffset,
+            long highWatermark,
+            long tombstoneHorizon,
+            long compactedEndOffset,
+            long journalKey) {
+        this(
+                partition,
+                recoveryPoint,
+                logStartOffset,
+                highWatermark,
+                tombstoneHorizon,
+                compactedEndOffset,
+                journalKey,
+                TombstoneAges.UNKNOWN);
+    }
 
     /** Creates the checkpoint of a log that does not depend on the journal. */
     public Checkpoint(
@@ -56,7 +79,8 @@ public record Checkpoint(
                 highWatermark,
                 tombstoneHorizon,
                 compactedEndOffset,
-                NO_JOURNAL_KEY);
+                NO_JOURNAL_KEY,
+                TombstoneAges.UNKNOWN);
     }
 
     /** Returns whether the journal may hold acknowledged entries that the segments lack. */
@@ -77,6 +101,9 @@ public record Checkpoint(
         lines.add("compacted_end_offset " + compactedEndOffset);
         if (dependsOnJournal()) {
             lines.add("journal_key " + journalKey);
+        }
+        if (!tombstoneAges.equals(TombstoneAges.UNKNOWN)) {
+            lines.add("tombstone_ages " + tombstoneAges.format());
         }
         file(files, directory).replace(lines);
     }
@@ -109,8 +136,10 @@ public record Checkpoint(
                             Long.parseLong(fields.get("high_watermark")),
                             Long.parseLong(fields.get("tombstone_horizon")),
                             Long.parseLong(fields.get("compacted_end_offset")),
-                            Long.parseLong(
-                                    fields.getOrDefault("journal_key", "" + NO_JOURNAL_KEY))));
+                            Long.parseLong(fields.getOrDefault("journal_key", "" + NO_JOURNAL_KEY)),
+                            Optional.ofNullable(fields.get("tombstone_ages"))
+                                    .map(TombstoneAges::parse)
+                                    .orElse(TombstoneAges.UNKNOWN)));
         } catch (IllegalArgumentException | NullPointerException e) {
             throw new DamagedFileException(
                     file.path(), "a field is missing or not a number: " + fields);

@@ -3,6 +3,7 @@ package io.taffrail.logstore.recovery;
 
 import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.compaction.CompactionSwap;
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.DiskFullException;
@@ -592,7 +593,11 @@ public final class LogRecovery {
                         checkpoint.logStartOffset(),
                         Math.min(checkpoint.highWatermark(), endOffset),
                         checkpoint.tombstoneHorizon(),
-                        Math.min(checkpoint.compactedEndOffset(), endOffset));
+                        Math.min(checkpoint.compactedEndOffset(), endOffset),
+                        Checkpoint.NO_JOURNAL_KEY,
+                        endOffset < checkpoint.compactedEndOffset()
+                                ? TombstoneAges.UNKNOWN
+                                : checkpoint.tombstoneAges());
         if (!hasCheckpoint || !next.equals(checkpoint)) {
             next.write(files(), context.directory());
             checkpoint = next;

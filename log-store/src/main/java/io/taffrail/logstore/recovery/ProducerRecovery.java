@@ -82,11 +82,13 @@ public final class ProducerRecovery {
             throws IOException {
         ProducerStates producers = new ProducerStates(context.maxProducers());
         long from = segments.get(0).baseOffset();
-        for (ProducerSnapshot snapshot : snapshots) {
+        for (int i = snapshots.size() - 1; i >= 0; i--) {
+            ProducerSnapshot snapshot = snapshots.get(i);
             if (snapshot.offset() <= offset) {
                 try {
                     producers = snapshot.read(context.maxProducers());
                     from = snapshot.offset();
+                    break;
                 } catch (DamagedFileException e) {
                     // An older snapshot and the entries after it give the same result.
                 }

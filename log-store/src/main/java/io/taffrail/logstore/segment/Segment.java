@@ -243,7 +243,14 @@ public final class Segment {
      */
     public void writeIndexes(Depth depth) throws IOException {
         try {
-            SegmentIndexes indexes = rebuild(summary, depth);
+            storeIndexes(rebuild(summary, depth));
+        } catch (TooManyOpenFilesException e) {
+            deleteIndexes(context, baseOffset); // they are rebuilt when needed
+        }
+    }
+
+    void storeIndexes(SegmentIndexes indexes) throws IOException {
+        try {
             writeIndexes(indexes);
             closedIndexes = new SoftReference<>(indexes);
             forceIndexes();

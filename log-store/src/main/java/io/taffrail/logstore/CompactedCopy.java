@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import io.taffrail.logstore.compaction.CompactionSwap;
+import io.taffrail.logstore.compaction.RewritePlan;
+import io.taffrail.logstore.files.DiskFullException;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.segment.Segment;
+import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.segment.SegmentDraft;
+import io.taffrail.model.batch.EntryRewriter;
+import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.RecordFilter;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * File with what compaction keeps of neighbouring segments. It spares the disk's reserve. For one
+ * thread.
+ */
+final class CompactedCopy {
+    private static final Logger LOG = LoggerFactory.getLogger(CompactedCopy.class);
+    private static final int WRITE_BYTES = 1 << 20;
+
+    /**
+     * Bytes after which the file is forced, so that no fsync of an append waits behind many more.
+     */
+    private static final int FORCE_BYTES = 32 << 20;
+
+    private final SegmentContext context;
+    private final DiskReserve reserve;
+    private final List<Segment> originals;
+    private final RewritePlan.Group plan;
+    private final Path path;
+    private final SegmentDraft draft;
+    private final EntryRewriter rewriter;
+    private final ByteBuffer unwritten;
+    private long bytesWritten;
+
+    CompactedCopy(PartitionLog log, List<Segment> originals, RewritePlan.Group plan) {
+        this.context = log.context();
+        this.reserve = log.environment().reserve();
+        this.originals = originals;
+        this.plan = plan;
+        this.path = CompactionSwap.newFile(context, originals.get(0).baseOffset());
+        this.draft = new SegmentDraft(context, originals.get(0).baseOffset());
+        this.rewriter =
+                new EntryRewriter(
+                        context.partition().topicId(),
+                        context.partition().partition(),
+                        LogConfig.MAX_DECOMPRESSED_BYTES);
+        this.unwritten = ByteBuffer.allocate((int) Math.min(WRITE_BYTES, plan.bytesBefore()));
+    }
+
+    long bytesWritten() {
+        return bytesWritten;
+    }
+
+    /**
+     * Writes and forces the file, and returns the swap that puts it into the log.
+     *
+     * @throws DiskFullException as soon as the rest of the file would not fit
+     */
+    CompactionSwap write(CompactionReader reader, CompactionFilter filter) throws IOException {
+        requireRoom(plan.keptBytes());
+        long endOffset = originals.get(originals.size() - 1).endOffset();
+        try (LogFile file = context.files().open(path, OpenMode.CREATE)) {
+            file.truncate(0);
+            for (Segment segment : originals) {
+                RecordFilter latest = filter.latestIn(segment);
+                reader.forEachEntry(
+                        segment,
+                        (entry, at) -> {
+                            ByteBuffer kept =
+                                    rewrite(entry, at, filter.recordsOf(entry, at, latest));
+                            boolean hasRecords = RecordBatchLayout.recordCount(kept, 0) > 0;
+                            if (filter.keepsEntry(entry, at, hasRecords, endOffset)) {
+                                append(file, kept);
+                            }
+                            return true;
+                        });
+            }
+            writeBytes(file, unwritten.flip());
+            file.force();
+        }
+        return new CompactionSwap(
+                context, originals.stream().map(Segment::baseOffset).toList(), draft);
+    }
+
+    private ByteBuffer rewrite(ByteBuffer entry, int at, RecordFilter records) {
+        return rewriter.rewrite(entry, at, records, /* keepEmpty= */ true).orElseThrow().slice();
+    }
+
+    private void append(LogFile file, ByteBuffer entry) throws IOException {
+        draft.add(entry);
+        if (entry.remaining() > unwritten.remaining()) {
+            writeBytes(file, unwritten.flip());
+            unwritten.clear();
+        }
+        if (entry.remaining() > unwritten.remaining()) {
+            writeBytes(file, entry);
+        } else {
+            unwritten.put(entry);
+        }
+    }
+
+    private void writeBytes(LogFile file, ByteBuffer bytes) throws IOException {
+        long position = bytesWritten;
+        int count = bytes.remaining();
+        requireRoom(Math.max(count, plan.keptBytes() - position));
+        file.write(position, bytes);
+        bytesWritten += count;
+        if (bytesWritten / FORCE_BYTES > position / FORCE_BYTES) {
+            file.force();
+        }
+    }
+
+    private void requireRoom(long bytes) throws DiskFullException {
+        long roomBytes = reserve.roomForCopy(plan.keptBytes() <= plan.bytesBefore() / 2);
+        if (bytes > roomBytes) {
+            throw new DiskFullException(
+                    "the disk needs %d more free bytes for a compacted copy of %s"
+                            .formatted(bytes - roomBytes, originals.get(0).path()),
+                    null);
+        }
+    }
+
+    /** Deletes the file if it has not become a segment. After a failure, the next opening does. */
+    void deleteLeftover() {
+        try {
+            CompactionSwap.deleteUnannounced(context, originals.get(0).baseOffset());
+        } catch (LogFailedException e) {
+            // The log is closed, and its directory may belong to another one.
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot delete {}, so it takes space until the next start: {}",
+                    path,
+                    e.toString());
+        }
+    }
+}

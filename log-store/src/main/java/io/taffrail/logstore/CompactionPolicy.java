@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.logstore;
+
+import java.time.Duration;
+
+/**
+ * Settings for how long closed segments may wait for their compaction (P22).
+ *
+ * @param minDirtyRatio share of the closed bytes that must be new for a pass to be due, from 0 to 1
+ * @param maxLag time after its append in which a record of a closed segment is compacted in any
+ *     case
+ * @param storesTombstoneAges whether the checkpoint holds the ages of tombstones. Otherwise they
+ *     count from each opening
+ */
+public record CompactionPolicy(double minDirtyRatio, Duration maxLag, boolean storesTombstoneAges) {
+    /** Policy with which each pass takes all closed segments, whatever that costs. */
+    public static final CompactionPolicy EAGER = new CompactionPolicy(0, Duration.ZERO, true);
+
+    public CompactionPolicy {
+        if (!(minDirtyRatio >= 0 && minDirtyRatio <= 1) || maxLag.isNegative()) {
+            throw new IllegalArgumentException(
+                    "expected a ratio from 0 to 1 and a lag of at least 0, but got "
+                            + minDirtyRatio
+                            + " and "
+                            + maxLag);
+        }
+    }
+}
