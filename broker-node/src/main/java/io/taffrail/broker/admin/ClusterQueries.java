@@ -161,6 +161,9 @@ final class ClusterQueries {
         for (DescribeStorageResponse report : reports) {
             verdict.addAllProblems(report.getTierProblemsList())
                     .addAllNotices(report.getQueueNoticesList());
+            if (report.hasCompactionProblem()) {
+                verdict.addProblems(report.getCompactionProblem());
+            }
             if (report.hasJournalNotice()) {
                 verdict.addNotices(report.getJournalNotice());
             }

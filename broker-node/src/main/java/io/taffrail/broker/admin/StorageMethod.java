@@ -15,6 +15,7 @@ import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.broker.tier.TierHealth;
@@ -39,8 +40,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * StorageService: describes the journal, the damaged logs and the object store of this broker.
- * Thread-safe. Never waits for the disk.
+ * StorageService: describes the journal, the damaged logs, failed compactions and the object store
+ * of this broker. Thread-safe. Never waits for the disk.
  */
 public final class StorageMethod {
     static final int MAX_PARTITIONS = 500;
@@ -49,6 +50,7 @@ public final class StorageMethod {
     private final int brokerId;
     private final Supplier<JournalStatus> journal;
     private final Replicas replicas;
+    private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
     private final TierHealth tiers;
     private final Supplier<List<HealthProblem>> queueNotices;
     private final ObjectStore store;
@@ -58,6 +60,7 @@ public final class StorageMethod {
             int brokerId,
             Supplier<JournalStatus> journal,
             Replicas replicas,
+            Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
             TierHealth tiers,
             Supplier<List<HealthProblem>> queueNotices,
             ObjectStore store,
@@ -65,6 +68,7 @@ public final class StorageMethod {
         this.brokerId = brokerId;
         this.journal = journal;
         this.replicas = replicas;
+        this.compactionFailures = compactionFailures;
         this.tiers = tiers;
         this.queueNotices = queueNotices;
         this.store = store;
@@ -155,6 +159,7 @@ public final class StorageMethod {
                         .addAllQueueNotices(queueNotices.get());
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
+        compactionProblem().ifPresent(response::setCompactionProblem);
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")
@@ -162,6 +167,25 @@ public final class StorageMethod {
                             .orElse(LogDamage.getDefaultInstance()));
         }
         return response.build();
+    }
+
+    private Optional<HealthProblem> compactionProblem() {
+        List<ReplicaCompaction.Failure> failures = compactionFailures.get();
+        if (failures.isEmpty()) {
+            return Optional.empty();
+        }
+        ReplicaCompaction.Failure first = failures.get(0);
+        String others = failures.size() == 1 ? "" : " and " + (failures.size() - 1) + " more";
+        return Optional.of(
+                HealthProblem.newBuilder()
+                        .setSummary(
+                                "broker "
+                                        + brokerId
+                                        + " cannot compact "
+                                        + first.partition()
+                                        + others)
+                        .setAdvice(first.reason() + ". " + first.remedy())
+                        .build());
     }
 
     private LogDamage describe(TopicId topicId, int partition) {

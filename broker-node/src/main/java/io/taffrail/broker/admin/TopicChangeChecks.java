@@ -12,6 +12,7 @@ import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
 import java.util.List;
@@ -142,6 +143,12 @@ final class TopicChangeChecks {
         for (Map.Entry<String, String> config : configs.entrySet()) {
             checkLength(config.getKey(), MAX_KEY_LENGTH, "configs", "a name");
             checkLength(config.getValue(), MAX_VALUE_LENGTH, "configs", "a value");
+            Optional<String> problem =
+                    InertSettings.problemWith(config.getKey(), config.getValue());
+            if (problem.isPresent()) {
+                throw StatusTranslator.toException(
+                        LogFailure.of(LogError.INVALID_CONFIG, problem.get()).inField("configs"));
+            }
         }
     }
 

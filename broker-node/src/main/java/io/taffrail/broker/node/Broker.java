@@ -81,6 +81,7 @@ public final class Broker implements AutoCloseable {
         metrics.watch(membership.disk());
         metrics.watch(held.journal());
         metrics.watch(held.tiers());
+        metrics.watch(held.compaction());
         metrics.watch(held.producers());
         metrics.watch(
                 new TransactionMetrics(held.replicas()::leadersInTransactions, setting.clock()));
@@ -228,6 +229,7 @@ public final class Broker implements AutoCloseable {
     private CompletableFuture<Void> closeLogs() {
         held.tiers().close();
         held.upkeep().close();
+        held.compaction().close();
         held.scrubber().close();
         held.fetchers().close();
         return membership
@@ -266,6 +268,7 @@ public final class Broker implements AutoCloseable {
         membership.readiness().onStopping();
         held.tiers().close();
         held.upkeep().close();
+        held.compaction().close();
         held.scrubber().close();
         membership.close();
         held.fetchers().close();

@@ -99,6 +99,7 @@ final class BrokerServices implements AutoCloseable {
                         setting.brokerId(),
                         held.journal()::status,
                         held.replicas(),
+                        held.compaction()::failures,
                         held.tiers().health(),
                         queues.reports()::notices,
                         held.store(),

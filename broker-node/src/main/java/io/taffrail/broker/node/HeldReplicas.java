@@ -7,6 +7,7 @@ import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.lifecycle.ProposalSender;
 import io.taffrail.broker.metadata.ControllerClient;
 import io.taffrail.broker.replication.PartitionFinder;
+import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.ReplicaLogs;
 import io.taffrail.broker.replication.ReplicaUpkeep;
 import io.taffrail.broker.replication.Replicas;
@@ -46,7 +47,8 @@ import java.util.function.LongSupplier;
  * @param throttle limits the rate of replicas that catch up
  * @param fetchers fetch entries from leaders
  * @param finder finds the partitions that this broker leads, for services
- * @param upkeep runs retention and compaction, and expires requests
+ * @param upkeep runs retention and checkpoints, and expires requests
+ * @param compaction compacts the logs
  * @param scrubber verifies the logs in the background
  * @param retentionClock clock for everything that expires after days
  * @param store object store, as it is configured
@@ -62,6 +64,7 @@ record HeldReplicas(
         Replicas replicas,
         PartitionFinder finder,
         ReplicaUpkeep upkeep,
+        ReplicaCompaction compaction,
         Scrubber scrubber,
         RetentionClock retentionClock,
         ObjectStore store,
@@ -151,6 +154,11 @@ record HeldReplicas(
                 new PartitionFinder(
                         setting.brokerId(), links.cluster(), replicas, config.limits().memory()),
                 upkeep(setting, replicas, retentionClock),
+                new ReplicaCompaction(
+                        replicas,
+                        retentionClock,
+                        config.storage().compactionInterval(),
+                        setting.threads().compaction()),
                 new Scrubber(
                         new ScrubRound(
                                 replicas::openLogs,
@@ -217,9 +225,7 @@ record HeldReplicas(
                 replicas,
                 retentionClock,
                 new ReplicaUpkeep.Intervals(
-                        storage.retentionInterval(),
-                        storage.compactionInterval(),
-                        storage.checkpointInterval()),
+                        storage.retentionInterval(), storage.checkpointInterval()),
                 setting.threads().timer(),
                 setting.threads().notes(),
                 setting.threads().upkeep());

@@ -11,7 +11,8 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param timer short tasks at a given time; they never block
  * @param session one thread, only for the session with the controller
  * @param metadata one thread that applies the metadata
- * @param upkeep retention, compaction
+ * @param upkeep retention, checkpoints and repairs
+ * @param compaction one thread, only for compaction
  * @param notes stores the high watermarks every second, however long the upkeep takes
  * @param groups one thread, only for the coordinators of consumer groups
  * @param flushers rounds of fsync, which wait for the disk, for many logs at a time
@@ -28,6 +29,7 @@ public record NodeExecutors(
         ScheduledExecutorService session,
         ScheduledExecutorService metadata,
         ScheduledExecutorService upkeep,
+        ScheduledExecutorService compaction,
         ScheduledExecutorService notes,
         ScheduledExecutorService groups,
         Executor flushers,

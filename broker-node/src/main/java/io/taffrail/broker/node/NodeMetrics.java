@@ -14,6 +14,7 @@ import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.fetch.FetchObserver;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.produce.ProduceObserver;
+import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.ReplicaCounts;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.server.CallObserver;
@@ -192,6 +193,10 @@ public final class NodeMetrics
 
     void watch(BrokerTiers tiers) {
         TierMetrics.register(registry, tiers);
+    }
+
+    void watch(ReplicaCompaction compaction) {
+        CompactionMetrics.register(registry, compaction);
     }
 
     void watch(Journal journal) {

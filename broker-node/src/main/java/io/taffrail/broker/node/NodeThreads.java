@@ -41,6 +41,7 @@ final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService session = scheduled("session");
     private final ScheduledExecutorService metadata = scheduled("metadata-feed");
     private final ScheduledExecutorService upkeep = maintenance("upkeep");
+    private final ScheduledExecutorService compaction = scheduled("compaction");
     private final ScheduledExecutorService notes = maintenance("notes");
     private final ScheduledExecutorService groups = scheduled("groups");
     private final ExecutorService flushers = diskPool("flush", 16);
@@ -59,6 +60,7 @@ final class NodeThreads implements AutoCloseable {
                 session,
                 metadata,
                 upkeep,
+                compaction,
                 notes,
                 groups,
                 flushers,
@@ -203,8 +205,19 @@ final class NodeThreads implements AutoCloseable {
     public void close() {
         List<ExecutorService> all =
                 List.of(
-                        session, metadata, upkeep, notes, groups, workers, fetchers, appenders,
-                        readers, blocking, flushers, timer);
+                        session,
+                        metadata,
+                        upkeep,
+                        compaction,
+                        notes,
+                        groups,
+                        workers,
+                        fetchers,
+                        appenders,
+                        readers,
+                        blocking,
+                        flushers,
+                        timer);
         // A request to a store that hangs must not delay the stop, so these are not awaited.
         uploaders.shutdown();
         downloaders.shutdown();

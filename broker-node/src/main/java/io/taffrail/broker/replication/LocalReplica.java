@@ -18,6 +18,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +37,7 @@ final class LocalReplica implements LogListener {
     private final Optional<TierId> restoredAs;
     private final ReplicaHealth health;
     private final CheckpointPace checkpointPace = new CheckpointPace();
+    private final AtomicBoolean gainedReplica = new AtomicBoolean();
     private volatile PartitionLog log; // null until it is open, or if it cannot be opened
     private volatile LeaderReplica leader; // null while another broker leads
     private volatile FollowerReplica follower; // null unless another broker leads
@@ -82,7 +84,17 @@ final class LocalReplica implements LogListener {
     }
 
     void entry(PartitionEntry newer) {
+        if (newer.replicas().stream()
+                .anyMatch(each -> entry.replicaOn(each.brokerId()).isEmpty())) {
+            gainedReplica.set(true);
+            upkeep.changed();
+        }
         entry = newer;
+    }
+
+    /** Returns whether the partition has got a replica since the last call. */
+    boolean takeGainedReplica() {
+        return gainedReplica.getAndSet(false);
     }
 
     Optional<PartitionLog> log() {

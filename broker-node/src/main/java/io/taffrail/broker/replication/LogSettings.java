@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import io.taffrail.logstore.CompactionPolicy;
 import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.time.Duration;
@@ -24,18 +27,20 @@ final class LogSettings {
 
     /** Returns the settings for the topic of {@code partition} in {@code image}. */
     LogConfig of(TopicPartition partition, MetadataImage image) {
-        return of(image.topic(partition.topicId()).orElseThrow().topic().configs());
+        return of(
+                image.topic(partition.topicId()).orElseThrow().topic().configs(),
+                image.featureLevel());
     }
 
     /**
      * Returns the settings for a topic with these settings of its own, which the controller has
      * checked.
      */
-    private LogConfig of(Map<String, String> own) {
+    private LogConfig of(Map<String, String> own, int featureLevel) {
         List<String> policies = List.of(text(own, TopicSetting.CLEANUP_POLICY).split(",", -1));
         long retentionMs = number(own, TopicSetting.RETENTION_MS);
         long retentionBytes = number(own, TopicSetting.RETENTION_BYTES);
-        // Every closed segment is compacted, so only the active one could exceed this lag.
+        // Compaction takes only closed segments, so this lag also closes the active one.
         long maxLagMs =
                 policies.contains("compact")
                         ? number(own, TopicSetting.MAX_COMPACTION_LAG_MS)
@@ -55,7 +60,11 @@ final class LogSettings {
                 (int) number(own, TopicSetting.MAX_MESSAGE_BYTES),
                 LogConfig.DEFAULT.indexIntervalBytes(),
                 Duration.ofMillis(number(own, TopicSetting.MIN_COMPACTION_LAG_MS)),
-                Duration.ofMillis(number(own, TopicSetting.TIMESTAMP_AFTER_MAX_MS)));
+                Duration.ofMillis(number(own, TopicSetting.TIMESTAMP_AFTER_MAX_MS)),
+                new CompactionPolicy(
+                        InertSettings.minDirtyRatio(own),
+                        Duration.ofMillis(maxLagMs),
+                        featureLevel >= FeatureLevel.TOMBSTONE_AGES));
     }
 
     private String text(Map<String, String> own, TopicSetting setting) {

@@ -5,12 +5,10 @@ import static io.taffrail.broker.replication.UpkeepQueue.AGAIN;
 import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
 
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport;
-import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regular maintenance of the logs: retention, compaction, checkpoints, and timeouts of waiting
- * requests. Quick tasks run on the timer's thread, and all others on the worker's. High watermarks
- * are stored on a third thread, so that this happens every second even during a long compaction.
- * Each task visits only the replicas in its {@link UpkeepQueue}.
+ * Regular maintenance of the logs: retention, checkpoints, and timeouts of waiting requests. Quick
+ * tasks run on the timer's thread, and all others on the worker's. High watermarks are stored on a
+ * third thread, so that this happens every second even while the worker is busy. Each task visits
+ * only the replicas in its {@link UpkeepQueue}.
  */
 public final class ReplicaUpkeep implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaUpkeep.class);
@@ -42,16 +40,14 @@ public final class ReplicaUpkeep implements AutoCloseable {
     private static final Duration HIGH_WATERMARK_INTERVAL = Duration.ofSeconds(1);
 
     private static final Duration IDLE_SLICE = Duration.ofMinutes(1);
-    private static final int COMPACTION_MAP_BYTES = 64 << 20;
 
     /**
      * Times between two runs of each task.
      *
      * @param retention deletes by age and size, and rolls segments by age
-     * @param compaction compacts each log with cleanup.policy=compact
      * @param checkpoint stores the progress of logs ({@link CheckpointPace}), and continues repairs
      */
-    public record Intervals(Duration retention, Duration compaction, Duration checkpoint) {}
+    public record Intervals(Duration retention, Duration checkpoint) {}
 
     /** Task for one log. */
     private interface Visit {
@@ -100,11 +96,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
                                 notes,
                                 () -> pass(queues.notes, inNotes, ReplicaUpkeep::note)),
                         detached(intervals.retention(), worker, this::retainDue),
-                        // Not detached, because each compaction needs much memory.
-                        every(
-                                intervals.compaction(),
-                                worker,
-                                () -> pass(queues.compaction, inWork, this::compact)),
                         detached(
                                 CheckpointPace.lookEvery(checkpointInterval),
                                 worker,
@@ -245,40 +236,6 @@ public final class ReplicaUpkeep implements AutoCloseable {
             }
         }
         return log.nextExpiryMs(retains);
-    }
-
-    private long compact(LocalReplica replica, PartitionLog log) throws IOException {
-        if (!log.config().compact()) {
-            return WHEN_WOKEN;
-        }
-        long nowMs = log.timeForExpiry(retentionClock, log.config().deleteRetention());
-        if (log.compactionNeed().isDue(nowMs, tombstoneEnd(replica, log))) {
-            try {
-                LogCompactor.Result result =
-                        new LogCompactor(log, COMPACTION_MAP_BYTES)
-                                .run(nowMs, () -> tombstoneEnd(replica, log));
-                LOG.debug("compacted {}: {}", replica.partition(), result);
-            } catch (DamagedEntryException e) {
-                log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
-                throw e;
-            }
-        }
-        return log.compactionNeed().idleUntilMs();
-    }
-
-    /**
-     * Returns the offset below which tombstones may be deleted, because every replica has compacted
-     * past them. The leader knows it, and followers receive it from the leader (P22). The only
-     * replica of a partition has no others to wait for.
-     */
-    static long tombstoneEnd(LocalReplica replica, PartitionLog log) {
-        if (replica.entry().replicas().size() == 1) {
-            return log.highWatermark();
-        }
-        return replica.leader()
-                .map(LeaderReplica::compactedEverywhere)
-                .or(() -> replica.follower().map(FollowerReplica::tombstoneHorizon))
-                .orElse(log.tombstoneHorizon());
     }
 
     @Override

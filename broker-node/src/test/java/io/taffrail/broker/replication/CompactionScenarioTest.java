@@ -159,13 +159,13 @@ class CompactionScenarioTest {
         }
     }
 
-    /** Compacts a replica as {@link ReplicaUpkeep} does. */
+    /** Compacts a replica as {@link ReplicaCompaction} does. */
     private void compact(int id) throws IOException {
         ScriptBroker broker = script.broker(id);
         new LogCompactor(broker.log(), MAP_BYTES)
                 .run(
                         script.clock().wallMs(),
-                        () -> ReplicaUpkeep.tombstoneEnd(broker.local(), broker.log()));
+                        () -> ReplicaCompaction.tombstoneEnd(broker.local(), broker.log()));
         script.invariants().check();
     }
 

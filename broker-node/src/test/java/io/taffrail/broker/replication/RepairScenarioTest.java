@@ -379,7 +379,7 @@ class RepairScenarioTest {
         new LogCompactor(broker.log(), 1 << 20)
                 .run(
                         script.clock().wallMs(),
-                        () -> ReplicaUpkeep.tombstoneEnd(broker.local(), broker.log()));
+                        () -> ReplicaCompaction.tombstoneEnd(broker.local(), broker.log()));
     }
 
     private List<Path> files(int id, String suffix) throws IOException {

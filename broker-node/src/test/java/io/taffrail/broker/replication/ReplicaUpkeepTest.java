@@ -59,6 +59,7 @@ class ReplicaUpkeepTest {
     private DataDirectory directory;
     private Replicas replicas;
     private ReplicaUpkeep upkeep;
+    private ReplicaCompaction compaction;
     private int epoch;
 
     @BeforeEach
@@ -90,15 +91,22 @@ class ReplicaUpkeepTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(INTERVAL, INTERVAL, INTERVAL),
+                        new ReplicaUpkeep.Intervals(INTERVAL, INTERVAL),
                         process.executor("timer"),
                         process.executor("notes"),
                         process.executor("upkeep"));
+        compaction =
+                new ReplicaCompaction(
+                        replicas,
+                        new RetentionClock(clock),
+                        INTERVAL,
+                        process.executor("compaction"));
     }
 
     @AfterEach
     void stop() {
         upkeep.close();
+        compaction.close();
     }
 
     private void lead(Map<String, String> configs) throws IOException {
@@ -138,14 +146,15 @@ class ReplicaUpkeepTest {
 
     /** Appends a record of a new producer, and lets a second pass. */
     private void append(String value) {
+        append("key", value);
+    }
+
+    private void append(String key, String value) {
         long offset = log().logEndOffset();
         RecordBatchBuilder batch =
                 new RecordBatchBuilder(Compression.NONE).producer(1 + offset, 0, 0);
         batch.append(
-                1000,
-                "key".getBytes(UTF_8),
-                value == null ? null : value.getBytes(UTF_8),
-                List.of());
+                1000, key.getBytes(UTF_8), value == null ? null : value.getBytes(UTF_8), List.of());
         var unused =
                 replicas.leader(TOPIC, 0)
                         .orElseThrow()
@@ -297,9 +306,11 @@ class ReplicaUpkeepTest {
                         "7200000"));
         append("a");
         append(null);
+        append("other", "b");
         becomeIdle();
         stayIdleFor(HOUR);
-        assertThat(log().compactedEndOffset()).isEqualTo(2);
+        assertThat(log().compactedEndOffset()).isEqualTo(3);
+        stayIdleFor(HOUR);
         assertThat(log().tombstoneHorizon()).isZero();
         stayIdleFor(HOUR);
         assertThat(log().tombstoneHorizon()).isEqualTo(2);
@@ -312,9 +323,29 @@ class ReplicaUpkeepTest {
         stayIdleFor(HOUR);
         long laterMs = clock.wallMs() + Duration.ofDays(30).toMillis();
         new LogCompactor(log(), 1 << 10).run(laterMs, 0);
-        assertThat(log().compactionNeed().idleUntilMs()).isEqualTo(UpkeepQueue.AGAIN);
+        assertThat(log().compactionNeed().idleUntilMs()).isLessThan(laterMs);
         assertThat(log().compactionNeed().isDue(laterMs, 0)).isFalse();
         assertThat(log().compactionNeed().isDue(laterMs, 1)).isTrue();
+    }
+
+    @Test
+    void aLogThatCannotBeCompactedIsReportedUntilItCan() throws IOException {
+        lead(Map.of("cleanup.policy", "compact", "segment.ms", HOUR_MS));
+        append("a");
+        append("b");
+        disk.refuseDescriptors(path -> path.toString().endsWith(".compacted"));
+        clock.advance(HOUR);
+        pass(90);
+        assertThat(compaction.failures())
+                .extracting(ReplicaCompaction.Failure::partition)
+                .containsExactly(log().partition());
+        assertThat(compaction.backlogBytes()).isEqualTo(log().sizeBytes());
+
+        disk.refuseDescriptors(path -> false);
+        becomeIdle();
+        assertThat(compaction.failures()).isEmpty();
+        assertThat(compaction.backlogBytes()).isZero();
+        assertThat(compaction.bytesWritten()).isEqualTo(log().sizeBytes());
     }
 
     @Test

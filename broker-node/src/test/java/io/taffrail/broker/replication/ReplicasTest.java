@@ -221,7 +221,7 @@ class ReplicasTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(Duration.ofMillis(1), never, never),
+                        new ReplicaUpkeep.Intervals(Duration.ofMillis(1), never),
                         worker,
                         worker,
                         worker);
@@ -250,7 +250,7 @@ class ReplicasTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(Clock.SYSTEM),
-                        new ReplicaUpkeep.Intervals(never, never, never),
+                        new ReplicaUpkeep.Intervals(never, never),
                         worker,
                         notes,
                         worker);

@@ -111,7 +111,7 @@ class SlowDiskTest {
                 new ReplicaUpkeep(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(never, never, never),
+                        new ReplicaUpkeep.Intervals(never, never),
                         process.executor("timer"),
                         process.executor("notes"),
                         process.executor("upkeep"));

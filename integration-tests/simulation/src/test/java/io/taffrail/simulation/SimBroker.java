@@ -203,6 +203,7 @@ public final class SimBroker extends SimNode {
                 process.executor("session"),
                 process.executor("metadata"),
                 process.executor("upkeep"),
+                process.executor("compaction"),
                 process.executor("notes"),
                 process.executor("groups"),
                 stall.delaying(process.slowExecutor("flush", SLOWEST_FSYNC)),

@@ -94,6 +94,11 @@ public final class FeatureLevel {
     public static final int QUEUES = 4;
 
     /**
+     * Level from which the checkpoint of a compacted log holds the ages of its tombstones (P22).
+     */
+    public static final int TOMBSTONE_AGES = 5;
+
+    /**
      * Level at which moves end although other replicas are down, a decommissioning changes moves
      * that cannot end, and a cancellation restores the order of the replicas (P11).
      */

@@ -43,7 +43,7 @@ public enum TopicSetting {
     DELETE_RETENTION_MS(
             "delete.retention.ms",
             "86400000",
-            "Time in milliseconds that compaction keeps a tombstone after it was appended.",
+            "Time in milliseconds that compaction keeps a tombstone after every replica has removed the older records of its key. A consumer that reads a whole partition within this time misses no deletion.",
             longFrom(0)),
     MIN_COMPACTION_LAG_MS(
             "min.compaction.lag.ms",
@@ -53,7 +53,7 @@ public enum TopicSetting {
     MAX_COMPACTION_LAG_MS(
             "max.compaction.lag.ms",
             "9223372036854775807",
-            "Time in milliseconds after which the active segment of a compacted topic is closed, so that compaction reaches its records; at least 1.",
+            "Time in milliseconds after its append at which a record is compacted at the latest, even if that closes the active segment or rewrites much for a few changes; at least 1.",
             longFrom(1)),
     TIMESTAMP_AFTER_MAX_MS(
             "message.timestamp.after.max.ms",

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import static io.taffrail.broker.replication.UpkeepQueue.AGAIN;
+import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
+
+import io.taffrail.broker.replication.leader.LeaderReplica;
+import io.taffrail.logstore.LogCompactor;
+import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.RetentionClock;
+import io.taffrail.logstore.files.DiskFullException;
+import io.taffrail.logstore.segment.DamagedEntryException;
+import io.taffrail.model.Clock;
+import io.taffrail.model.TopicPartition;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compacts the logs of a broker, one at a time because each pass needs much memory. It has a thread
+ * of its own, so that no other maintenance waits for it. Any thread may read its figures.
+ */
+public final class ReplicaCompaction implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicaCompaction.class);
+    private static final int MEMORY_BYTES = 64 << 20;
+
+    /**
+     * A log that fails pauses so many times as long as its attempt took, to leave the thread to
+     * others.
+     */
+    private static final int PAUSE_FACTOR = 4;
+
+    /** Log whose last compaction failed, with the reason and what the operator can do. */
+    public record Failure(TopicPartition partition, String reason, String remedy) {}
+
+    private record Failed(Failure failure, long retryAtNanos) {}
+
+    private final Replicas replicas;
+    private final UpkeepQueue<LocalReplica> queue;
+    private final Clock clock;
+    private final RetentionClock retentionClock;
+    private final ScheduledFuture<?> task;
+    private final Map<PartitionLog, Failed> failed = new ConcurrentHashMap<>();
+    private final AtomicLong bytesRead = new AtomicLong();
+    private final AtomicLong bytesWritten = new AtomicLong();
+    private volatile boolean closed;
+
+    /** Starts to look for work at each {@code interval}, on an executor with one thread. */
+    public ReplicaCompaction(
+            Replicas replicas,
+            RetentionClock retentionClock,
+            Duration interval,
+            ScheduledExecutorService thread) {
+        this.replicas = replicas;
+        this.queue = replicas.queues().compaction;
+        this.clock = replicas.logs().clock();
+        this.retentionClock = retentionClock;
+        this.task =
+                thread.scheduleWithFixedDelay(
+                        this::compactDue,
+                        interval.toMillis(),
+                        interval.toMillis(),
+                        TimeUnit.MILLISECONDS);
+    }
+
+    /** Returns the logs that cannot be compacted at present, ordered by name. */
+    public List<Failure> failures() {
+        return failed.entrySet().stream()
+                .filter(each -> isCompacted(each.getKey()))
+                .map(each -> each.getValue().failure)
+                .sorted(Comparator.comparing(each -> each.partition.toString()))
+                .toList();
+    }
+
+    public long bytesRead() {
+        return bytesRead.get();
+    }
+
+    public long bytesWritten() {
+        return bytesWritten.get();
+    }
+
+    /** Returns the size of the closed segments that wait for their first pass. */
+    public long backlogBytes() {
+        return replicas.openLogs().stream()
+                .filter(ReplicaCompaction::isCompacted)
+                .mapToLong(log -> log.compactionNeed().backlogBytes())
+                .sum();
+    }
+
+    private static boolean isCompacted(PartitionLog log) {
+        return log.config().compact() && !log.isClosed();
+    }
+
+    private void compactDue() {
+        failed.keySet().removeIf(log -> !isCompacted(log));
+        queue.advanceTo(clock.wallMs());
+        queue.pass(replica -> replica.log().map(log -> visit(replica, log)).orElse(WHEN_WOKEN));
+    }
+
+    private long visit(LocalReplica replica, PartitionLog log) {
+        if (closed || !isCompacted(log)) {
+            return WHEN_WOKEN;
+        }
+        long startNanos = clock.nanoTime();
+        Failed last = failed.get(log);
+        if (ReplicaUpkeep.awaitsRepair(log)
+                || (last != null && startNanos - last.retryAtNanos < 0)) {
+            return AGAIN;
+        }
+        try {
+            compact(replica, log);
+        } catch (IOException | RuntimeException | Error e) {
+            long nowNanos = clock.nanoTime();
+            noteFailure(log, e, nowNanos + PAUSE_FACTOR * (nowNanos - startNanos));
+            return AGAIN;
+        }
+        if (failed.remove(log) != null) {
+            LOG.info("{}: compaction works again", log.partition());
+        }
+        // A backlog is due early if the disk gets full, of which the log does not learn.
+        return log.compactionNeed().backlogBytes() > 0 ? AGAIN : log.compactionNeed().idleUntilMs();
+    }
+
+    private void compact(LocalReplica replica, PartitionLog log) throws IOException {
+        LogCompactor compactor = new LogCompactor(log, MEMORY_BYTES);
+        if (replica.takeGainedReplica()) {
+            compactor.restartTombstoneAges();
+        }
+        try {
+            LogCompactor.Result result =
+                    compactor.run(retentionClock, () -> tombstoneEnd(replica, log));
+            bytesRead.addAndGet(result.bytesRead());
+            bytesWritten.addAndGet(result.bytesWritten());
+        } catch (DamagedEntryException e) {
+            log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
+            throw e;
+        }
+    }
+
+    private void noteFailure(PartitionLog log, Throwable cause, long retryAtNanos) {
+        if (log.isClosed()) {
+            return;
+        }
+        boolean isExpected = cause instanceof IOException;
+        Failure failure =
+                new Failure(
+                        log.partition(),
+                        isExpected ? cause.getMessage() : cause.toString(),
+                        remedyFor(cause));
+        Failed before = failed.put(log, new Failed(failure, retryAtNanos));
+        if (before != null && before.failure.remedy.equals(failure.remedy)) {
+            return;
+        }
+        if (isExpected) {
+            LOG.warn(
+                    "{}: compaction failed, and will be repeated: {}. {}",
+                    log.partition(),
+                    failure.reason,
+                    failure.remedy);
+        } else {
+            LOG.error(
+                    "{}: compaction failed, and will be repeated. {}",
+                    log.partition(),
+                    failure.remedy,
+                    cause);
+        }
+    }
+
+    private static String remedyFor(Throwable cause) {
+        if (cause instanceof DiskFullException) {
+            return "Free some space on that disk, or move replicas away. With a lower segment.bytes, later copies are smaller";
+        }
+        if (cause instanceof DamagedEntryException) {
+            return "Compaction continues after the replica's repair";
+        }
+        return cause instanceof OutOfMemoryError
+                ? "Give the node more memory"
+                : "Check that disk and the node's log";
+    }
+
+    /**
+     * Returns the offset below which tombstones age and may be deleted, because every replica has
+     * compacted past them. The leader knows it, and followers wait until the leader has deleted
+     * them (P22).
+     */
+    static long tombstoneEnd(LocalReplica replica, PartitionLog log) {
+        return replica.leader()
+                .map(LeaderReplica::compactedEverywhere)
+                .or(() -> replica.follower().map(FollowerReplica::tombstoneHorizon))
+                .orElse(log.tombstoneHorizon());
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        task.cancel(false);
+    }
+}
