@@ -34,7 +34,8 @@ public final class StoreBenchmark implements Callable<Integer> {
     @Option(
             names = "--only",
             split = ",",
-            description = "Scenarios to run: append, commit, recovery, replay, compaction, read.")
+            description =
+                    "Scenarios to run: append, commit, recovery, replay, compaction, table, read.")
     private List<String> only = List.copyOf(SCENARIOS.keySet());
 
     @Option(names = "--directory", description = "Where to write: decides which disk is measured.")
@@ -65,6 +66,7 @@ public final class StoreBenchmark implements Callable<Integer> {
         scenarios.put("recovery", RecoveryScenario::new);
         scenarios.put("replay", ReplayScenario::new);
         scenarios.put("compaction", CompactionScenario::new);
+        scenarios.put("table", TableScenario::new);
         scenarios.put("read", ReadScenario::new);
         return scenarios;
     }

@@ -56,16 +56,25 @@ final class Workspace implements AutoCloseable {
 
     /** Creates the log of a new partition. */
     PartitionLog newLog(LogConfig config) throws IOException {
+        return newLog(config, Clock.SYSTEM);
+    }
+
+    PartitionLog newLog(LogConfig config, Clock clock) throws IOException {
         logs++;
-        return open(config, new TopicPartition("benchmark", new TopicId(1, logs), 0));
+        return open(config, new TopicPartition("benchmark", new TopicId(1, logs), 0), clock);
     }
 
     /** Opens the log of a partition with the files that its directory has. */
     PartitionLog open(LogConfig config, TopicPartition partition) throws IOException {
+        return open(config, partition, Clock.SYSTEM);
+    }
+
+    private PartitionLog open(LogConfig config, TopicPartition partition, Clock clock)
+            throws IOException {
         LogEnvironment environment =
                 new LogEnvironment(
                         files,
-                        Clock.SYSTEM,
+                        clock,
                         flushers,
                         new DiskReserve(files, directory, Clock.SYSTEM, 0),
                         LogListener.NONE);
