@@ -383,6 +383,22 @@ tests:
           - labels: ALERTS{alertname="TaffrailTierStoreFailing", alertstate="firing", severity="critical", instance="damaged:9652"}
             value: 1
 
+  - name: a log cannot be compacted
+    interval: 1m
+    input_series:
+      - series: taffrail_compaction_failing_logs{instance="full:9652"}
+        values: 0 1x20
+      - series: taffrail_compaction_failing_logs{instance="brief:9652"}
+        values: 0 1x5 0x14
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailCompactionFailing", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailCompactionFailing", alertstate="firing"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailCompactionFailing", alertstate="firing", severity="warning", instance="full:9652"}
+            value: 1
+
   - name: all pods are gone, so their series end
     interval: 15s
     input_series:

@@ -218,6 +218,19 @@ groups:
             `taffrail cluster reassign --balance`.
           manual: docs/operations.md#taffraildisknearlyfull
 
+      - alert: TaffrailCompactionFailing
+        expr: taffrail_compaction_failing_logs > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot compact {{ $value }} of its logs."
+          description: Reads and writes continue, but these logs grow, and old values stay on the disk.
+          runbook: >-
+            `taffrail cluster health` names the partition and the reason. Usually the disk has no room for the copy of a segment: free some
+            space, or move replicas away.
+          manual: docs/operations.md#taffrailcompactionfailing
+
       - alert: TaffrailBudgetNearlySpent
         expr: taffrail_budget_used_ratio >= 0.8
         for: 5m
