@@ -12,15 +12,15 @@ import java.util.List;
  * CompactionSchedule}), or tombstones begin or cease to age ({@link TombstoneAges}). Thread-safe.
  */
 public final class CompactionNeed {
-    /** Offset that is valid until the log is truncated. */
-    private record Declined(long endOffset, long generation) {}
+    /** Pass of a quiet log that would have written too much. */
+    private record Declined(long endOffset, long generation, long timeMs) {}
 
     /** Expired tombstone that stays while no record follows it. */
     private record LastRecord(long offset, long stableOffset) {}
 
     private final PartitionLog log;
     private volatile long lastPassMs = Long.MIN_VALUE;
-    private volatile Declined declined = new Declined(0, 0);
+    private volatile Declined declined = new Declined(0, 0, Long.MIN_VALUE);
     private volatile LastRecord lastRecord = new LastRecord(-1, 0);
 
     CompactionNeed(PartitionLog log) {
@@ -82,7 +82,8 @@ public final class CompactionNeed {
         }
         Declined last = declined;
         return schedule.quietFromMs(
-                lastAppendMs, last.generation == log.generation() ? last.endOffset : 0);
+                Math.max(lastAppendMs, last.timeMs),
+                last.generation == log.generation() ? last.endOffset : 0);
     }
 
     private long tombstonesDueMs(long tombstoneEndOffset) {
@@ -120,8 +121,12 @@ public final class CompactionNeed {
     }
 
     /** Notes that a pass up to {@code endOffset} would write too much for a quiet log. */
-    void declined(long endOffset, long generation) {
-        declined = new Declined(endOffset, generation);
+    void declined(long endOffset, long generation, long nowMs) {
+        declined = new Declined(endOffset, generation, nowMs);
+    }
+
+    boolean hasKeptAsLastRecord(long offset) {
+        return lastRecord.offset == offset;
     }
 
     void keptLastRecord(long offset, long stableOffset) {

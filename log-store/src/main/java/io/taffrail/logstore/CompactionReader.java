@@ -22,6 +22,7 @@ final class CompactionReader {
     private final PartitionLog log;
     private final long generation;
     private final LogConfig config;
+    private final Runnable onProgress;
     private long bytesRead;
 
     /** End of a pass whose log has changed under it. The next pass begins again. */
@@ -34,7 +35,8 @@ final class CompactionReader {
         boolean visit(ByteBuffer entry, int at) throws IOException;
     }
 
-    CompactionReader(PartitionLog log) {
+    CompactionReader(PartitionLog log, Runnable onProgress) {
+        this.onProgress = onProgress;
         this.log = log;
         this.generation = log.generation();
         this.config = log.config();
@@ -89,6 +91,7 @@ final class CompactionReader {
                 }
                 expected = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
                 bytesRead += RecordBatchLayout.entryBytes(scanner.buffer(), scanner.at());
+                onProgress.run();
                 if (!visitor.visit(scanner.buffer(), scanner.at())) {
                     return false;
                 }

@@ -30,6 +30,7 @@ public final class LogCompactor {
     private final CompactableLog compactable;
     private final CompactionNeed need;
     private final int mapBytes;
+    private volatile long progressNanos;
 
     /**
      * Result of one run.
@@ -48,6 +49,7 @@ public final class LogCompactor {
         this.compactable = log.compactable();
         this.need = log.compactionNeed();
         this.mapBytes = mapBytes;
+        this.progressNanos = log.environment().clock().nanoTime();
     }
 
     /**
@@ -73,7 +75,7 @@ public final class LogCompactor {
         long startNanos = clock.nanoTime();
         LongSupplier time =
                 () -> Retention.after(nowMs, Duration.ofNanos(clock.nanoTime() - startNanos));
-        return new Run(time, time, tombstoneEnd).toItsEnd();
+        return new Run(time, time, time, tombstoneEnd).toItsEnd();
     }
 
     /**
@@ -83,8 +85,9 @@ public final class LogCompactor {
     public Result run(RetentionClock clock, LongSupplier tombstoneEnd) throws IOException {
         Run run =
                 new Run(
+                        () -> clock.nowMs(log.config().minCompactionLag()),
                         () -> log.timeForExpiry(clock, log.config().deleteRetention()),
-                        clock::latestMs,
+                        () -> clock.latestMs(log.config().deleteRetention()),
                         tombstoneEnd);
         Result result = run.toItsEnd();
         if (run.isStuck) {
@@ -108,20 +111,37 @@ public final class LogCompactor {
         }
     }
 
+    /**
+     * Returns the time since this compactor was created or has read an entry. Any thread may call
+     * it.
+     */
+    public Duration sinceProgress() {
+        return Duration.ofNanos(log.environment().clock().nanoTime() - progressNanos);
+    }
+
     /** State of the run in progress. */
     private final class Run {
-        private final CompactionReader reader = new CompactionReader(log);
+        private final CompactionReader reader =
+                new CompactionReader(
+                        log, () -> progressNanos = log.environment().clock().nanoTime());
         private final Duration retention = log.config().deleteRetention();
         private final long formerEndOffset = log.compactedEndOffset();
         private final LongSupplier nowMs;
-        private final LongSupplier markTimeMs;
+        private final LongSupplier expiryTimeMs; // may be too early, but never too late
+        private final LongSupplier markTimeMs; // the reverse
+
         private final LongSupplier tombstoneEnd;
         private long bytesWritten;
         private long tombstonesDropped;
         private boolean isStuck;
 
-        Run(LongSupplier nowMs, LongSupplier markTimeMs, LongSupplier tombstoneEnd) {
+        Run(
+                LongSupplier nowMs,
+                LongSupplier expiryTimeMs,
+                LongSupplier markTimeMs,
+                LongSupplier tombstoneEnd) {
             this.nowMs = nowMs;
+            this.expiryTimeMs = expiryTimeMs;
             this.markTimeMs = markTimeMs;
             this.tombstoneEnd = tombstoneEnd;
         }
@@ -179,7 +199,7 @@ public final class LogCompactor {
                     keys.endOffset() == formerEndOffset && formerEndOffset >= log.logStartOffset();
             long maxBytes = isRequired ? Long.MAX_VALUE : schedule.cheapBytes(keys.endOffset());
             if (!pass(below(keys.endOffset(), segments), keys, visible, maxBytes)) {
-                need.declined(endOffset, reader.generation());
+                need.declined(endOffset, reader.generation(), nowMs.getAsLong());
             } else {
                 need.passEnded(nowMs.getAsLong());
             }
@@ -190,20 +210,24 @@ public final class LogCompactor {
             if (segments.isEmpty()) {
                 return;
             }
+            Visibility visible = log.visibility(log.highWatermark());
+            long first = need.ages().firstOffset();
+            if (need.hasKeptAsLastRecord(first)
+                    && reader.lastVisibleOffset(visible, first + 1) == first) {
+                need.keptLastRecord(
+                        first, visible.endOffset()); // only aborted records have followed
+                return;
+            }
             if (reader.findsMarker(
                     segments)) { // its transaction may have entries in any earlier one
                 segments = below(endOf(segments), compactable.segments());
             }
-            pass(
-                    segments,
-                    KeyScan.Keys.none(log),
-                    log.visibility(log.highWatermark()),
-                    Long.MAX_VALUE);
+            pass(segments, KeyScan.Keys.none(log), visible, Long.MAX_VALUE);
         }
 
         private long expiredEndOffset() {
             return Math.min(
-                    need.ages().expiredEndOffset(nowMs.getAsLong(), retention),
+                    need.ages().expiredEndOffset(expiryTimeMs.getAsLong(), retention),
                     tombstoneEnd.getAsLong());
         }
 

@@ -38,6 +38,8 @@ public final class RetentionClock {
      */
     private long courseMs;
 
+    private long onCourseAtMs; // monotonic time at which the wall clock was last seen not behind
+
     public RetentionClock(Clock clock) {
         this.clock = clock;
         this.startNanos = clock.nanoTime();
@@ -67,14 +69,14 @@ public final class RetentionClock {
     }
 
     /**
-     * Returns the time to store as the beginning of an age. It leaves out a step back, whose
-     * correction would otherwise count as time that has passed.
+     * Returns the time to store as the beginning of an {@code age}. A step back is left out until
+     * it has this age itself, because its correction would count as time that has passed.
      */
-    synchronized long latestMs() {
+    synchronized long latestMs(Duration age) {
         long wallMs = clock.wallMs();
         long elapsedMs = (clock.nanoTime() - startNanos) / 1_000_000;
         follow(wallMs - elapsedMs, elapsedMs);
-        return courseMs + elapsedMs;
+        return elapsedMs - onCourseAtMs > age.toMillis() ? wallMs : courseMs + elapsedMs;
     }
 
     /**
@@ -108,6 +110,7 @@ public final class RetentionClock {
         }
         if (leadMs >= -TOLERANCE_MS) {
             courseMs = presentCourseMs;
+            onCourseAtMs = elapsedMs;
         }
     }
 

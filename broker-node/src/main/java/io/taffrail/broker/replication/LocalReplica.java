@@ -92,6 +92,10 @@ final class LocalReplica implements LogListener {
         entry = newer;
     }
 
+    boolean hasGainedReplica() {
+        return gainedReplica.get();
+    }
+
     /** Returns whether the partition has got a replica since the last call. */
     boolean takeGainedReplica() {
         return gainedReplica.getAndSet(false);

@@ -17,11 +17,13 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +34,7 @@ import org.slf4j.LoggerFactory;
 public final class ReplicaCompaction implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCompaction.class);
     private static final int MEMORY_BYTES = 64 << 20;
+    private static final Duration STALLED = Duration.ofMinutes(1);
 
     /**
      * A log that fails pauses so many times as long as its attempt took, to leave the thread to
@@ -44,6 +47,8 @@ public final class ReplicaCompaction implements AutoCloseable {
 
     private record Failed(Failure failure, long retryAtNanos) {}
 
+    private record Running(TopicPartition partition, LogCompactor compactor) {}
+
     private final Replicas replicas;
     private final UpkeepQueue<LocalReplica> queue;
     private final Clock clock;
@@ -52,6 +57,7 @@ public final class ReplicaCompaction implements AutoCloseable {
     private final Map<PartitionLog, Failed> failed = new ConcurrentHashMap<>();
     private final AtomicLong bytesRead = new AtomicLong();
     private final AtomicLong bytesWritten = new AtomicLong();
+    private volatile Optional<Running> running = Optional.empty();
     private volatile boolean closed;
 
     /** Starts to look for work at each {@code interval}, on an executor with one thread. */
@@ -74,11 +80,23 @@ public final class ReplicaCompaction implements AutoCloseable {
 
     /** Returns the logs that cannot be compacted at present, ordered by name. */
     public List<Failure> failures() {
-        return failed.entrySet().stream()
-                .filter(each -> isCompacted(each.getKey()))
-                .map(each -> each.getValue().failure)
+        Stream<Failure> known =
+                failed.entrySet().stream()
+                        .filter(each -> isCompacted(each.getKey()))
+                        .map(each -> each.getValue().failure);
+        return Stream.concat(stalled().stream(), known)
                 .sorted(Comparator.comparing(each -> each.partition.toString()))
                 .toList();
+    }
+
+    private Optional<Failure> stalled() {
+        return running.filter(run -> run.compactor.sinceProgress().compareTo(STALLED) > 0)
+                .map(
+                        run ->
+                                new Failure(
+                                        run.partition,
+                                        "it has waited for the disk for over a minute, and all other logs wait behind it",
+                                        "Check that disk"));
     }
 
     public long bytesRead() {
@@ -136,14 +154,19 @@ public final class ReplicaCompaction implements AutoCloseable {
         if (replica.takeGainedReplica()) {
             compactor.restartTombstoneAges();
         }
+        running = Optional.of(new Running(log.partition(), compactor));
         try {
             LogCompactor.Result result =
-                    compactor.run(retentionClock, () -> tombstoneEnd(replica, log));
+                    compactor.run(
+                            retentionClock,
+                            () -> replica.hasGainedReplica() ? 0 : tombstoneEnd(replica, log));
             bytesRead.addAndGet(result.bytesRead());
             bytesWritten.addAndGet(result.bytesWritten());
         } catch (DamagedEntryException e) {
             log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
             throw e;
+        } finally {
+            running = Optional.empty();
         }
     }
 

@@ -349,6 +349,26 @@ class ReplicaUpkeepTest {
     }
 
     @Test
+    void aCompactionThatHangsIsReported() throws IOException {
+        lead(Map.of("cleanup.policy", "compact", "segment.ms", HOUR_MS));
+        append("a");
+        append("b");
+        List<ReplicaCompaction.Failure> reported = new ArrayList<>();
+        disk.onBeforeForce(
+                path -> {
+                    if (path.toString().endsWith(".compacted")) {
+                        clock.advance(Duration.ofMinutes(2));
+                        reported.addAll(compaction.failures());
+                    }
+                });
+        stayIdleFor(HOUR);
+        assertThat(reported)
+                .extracting(ReplicaCompaction.Failure::partition)
+                .containsExactly(log().partition());
+        assertThat(compaction.failures()).isEmpty();
+    }
+
+    @Test
     void anIdleLogRevokesAForgottenSlice() throws IOException {
         lead(Map.of());
         append("a");

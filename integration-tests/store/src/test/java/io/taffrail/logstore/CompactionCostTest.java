@@ -106,7 +106,9 @@ class CompactionCostTest {
     }
 
     @Test
-    void theMaximumLagEndsTheWait() throws IOException {
+    void theMaximumLagEndsTheWaitAlsoAfterADowntime() throws IOException {
+        table.clock.advance(Duration.ofDays(3));
+        table.restart();
         table.log.reconfigure(
                 table.log.config().withCompactionPolicy(new CompactionPolicy(0.5, MINUTE, true)));
         changeEverySegment();

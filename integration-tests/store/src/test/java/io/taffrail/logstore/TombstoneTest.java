@@ -68,6 +68,23 @@ class TombstoneTest {
     }
 
     @Test
+    void itAgesAnewIfAReplicaHasFallenBackByItsExpiry() throws IOException {
+        table.compact();
+        table.compactedByOthers = 0;
+        table.compactAfter(DAY);
+        table.compactedByOthers = 3;
+        assertStaysForADay();
+    }
+
+    @Test
+    void aClockThatWasAheadAtTheStartDoesNotKeepIt() throws IOException {
+        table.clock.stepWall(Duration.ofDays(-400));
+        table.compact();
+        table.clock.advance(DAY.plus(HOUR));
+        assertStaysForADay();
+    }
+
+    @Test
     void aClockThatWasBehindDoesNotAgeIt() throws IOException {
         table.clock.stepWall(Duration.ofDays(-9));
         table.compact();

@@ -56,8 +56,22 @@ public record RewritePlan(
             group = group.plus(next);
         }
         groups.add(group);
+        groups.replaceAll(each -> withoutLargeHead(each, surveys));
         groups.removeIf(each -> !isWorthWriting(each));
         return groups;
+    }
+
+    /** Leaves out the result of an earlier merge, until as many bytes have followed it. */
+    private static Group withoutLargeHead(Group group, List<Survey> surveys) {
+        if (group.changes || group.end - group.from < 2) {
+            return group;
+        }
+        long head = surveys.get(group.from).keptBytes;
+        long rest = group.keptBytes - head;
+        return head <= rest
+                ? group
+                : withoutLargeHead(
+                        new Group(group.from + 1, group.end, false, rest, rest), surveys);
     }
 
     private boolean isWorthWriting(Group group) {

@@ -55,7 +55,9 @@ public record TombstoneAges(long firstOffset, List<Mark> marks) {
         for (Mark mark : marks) { // a time in the future is from a clock that was corrected
             next.add(new Mark(mark.endOffset, Math.min(mark.timeMs, nowMs)));
         }
-        if (lacksMarkBelow(endOffset)) {
+        // A replica has fallen back, so its readers may see the values of these tombstones again.
+        next.removeIf(mark -> mark.endOffset > endOffset && mark.expiryMs(retention) <= nowMs);
+        if (new TombstoneAges(firstOffset, next).lacksMarkBelow(endOffset)) {
             long periodMs = Math.max(1, retention.toMillis() / MARKS_PER_RETENTION);
             next.removeIf(mark -> mark.timeMs / periodMs == nowMs / periodMs);
             next.add(new Mark(endOffset, nowMs));
