@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,10 +22,16 @@ public final class DiskReserve {
     private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
     private static final long ASK_EVERY_NANOS = Duration.ofMillis(250).toNanos();
 
+    // Size of the spare file: one of so many parts of the reserve, within these limits
+    private static final int SPARE_PARTS = 64;
+    private static final long LEAST_SPARE_BYTES = 64 << 10;
+    private static final long MOST_SPARE_BYTES = 4 << 20;
+
     private final FileSystem files;
     private final Path directory;
     private final Clock clock;
     private final long reserveBytes;
+    private final SpareFile spare;
     private long askedAtNanos;
     private long roomBytes = Long.MAX_VALUE; // free bytes above the reserve
     private boolean asked;
@@ -39,6 +47,7 @@ public final class DiskReserve {
         this.directory = directory;
         this.clock = clock;
         this.reserveBytes = reserveBytes;
+        this.spare = new SpareFile(files, directory);
     }
 
     /**
@@ -77,6 +86,53 @@ public final class DiskReserve {
         return freesSpace
                 ? Math.max(roomBytes, roomBytes + reserveBytes / 4)
                 : roomBytes; // max, because unknown room would overflow
+    }
+
+    /**
+     * Implements {@link io.taffrail.logstore.segment.Room}. A refusal does not make the disk {@link
+     * #exhausted}, because appends may still fit.
+     */
+    synchronized void requireRoom(long bytes) throws DiskFullException {
+        ask();
+        if (bytes > roomBytes) {
+            throw new DiskFullException(
+                    "a copy needs %d more bytes, but the disk that holds %s has only %d above its reserve. Free some space"
+                            .formatted(bytes, directory, Math.max(0, roomBytes)),
+                    null);
+        }
+    }
+
+    /** Returns whether fewer than {@code bytes} are free, even with the reserve. */
+    synchronized boolean hasLessThan(long bytes) {
+        ask();
+        return roomBytes < bytes - reserveBytes;
+    }
+
+    /** Fills the {@link SpareFile} if there is room for it. Call this regularly. Blocks. */
+    public void keepSpare() throws IOException {
+        if (reserveBytes > 0) {
+            spare.fill(
+                    Math.max(
+                            LEAST_SPARE_BYTES,
+                            Math.min(MOST_SPARE_BYTES, reserveBytes / SPARE_PARTS)));
+        }
+    }
+
+    /**
+     * Runs a change that frees space. While it finds the disk full, repeats it with space from the
+     * {@link SpareFile}.
+     */
+    void freeing(LogGuard.Change change) throws IOException {
+        while (true) {
+            try {
+                change.run();
+                return;
+            } catch (DiskFullException e) {
+                if (!spare.release()) {
+                    throw e;
+                }
+            }
+        }
     }
 
     private void ask() {

@@ -91,6 +91,10 @@ final class FollowerAppend {
         return epochStarts;
     }
 
+    long firstAppendTimeMs() {
+        return RecordBatchLayout.appendTimeMs(entries, 0);
+    }
+
     long bytes() {
         return bytes;
     }

@@ -138,12 +138,33 @@ public final class KeptEntries {
                     null);
         }
         kept.add(file); // first, so that an unfinished copy is deleted too
-        bytes.saveAs(file.in(log.directory()));
+        bytes.saveAs(file.in(log.directory()), log.context().room());
     }
 
-    /** Restarts the log like {@link PartitionLog#restartAt}, and keeps all its entries. */
+    /**
+     * Restarts the log like {@link PartitionLog#restartAt}, and keeps all its entries. If this
+     * replica has missed tombstones that the leader no longer has, it keeps nothing, because a
+     * restore would bring deleted keys back (P22).
+     */
     public void restartAt(RestartPoint leader, int leaderEpoch) throws IOException {
-        log.restartAt(leader, segment -> keep(segment, leaderEpoch));
+        if (knownEndOffset() >= leader.tombstoneHorizon()) {
+            log.restartAt(leader, segment -> keep(segment, leaderEpoch));
+            return;
+        }
+        for (KeptFile file : List.copyOf(kept)) {
+            release(file, false);
+            kept.remove(file);
+        }
+        files().syncDirectory(log.directory()); // before the log has the leader's horizon
+        log.restartAt(leader);
+    }
+
+    /** Returns the offset below which this replica has missed no tombstone. */
+    private long knownEndOffset() {
+        long reached = Math.max(log.logEndOffset(), log.recoveryReport().knownDurableEndOffset());
+        return kept.stream()
+                .mapToLong(KeptFile::endOffset)
+                .reduce(Math.max(reached, log.tombstoneHorizon()), Math::max);
     }
 
     private void keep(Segment segment, int leaderEpoch) throws IOException {
@@ -203,8 +224,9 @@ public final class KeptEntries {
     // Releasing
 
     /**
-     * Deletes the files whose offsets the log has again. If the partition may have lost their
-     * records meanwhile, they get the suffix {@code .removed} instead, and stay for the operator.
+     * Deletes the files whose offsets the log has again, or has deleted. If the partition may have
+     * lost their records meanwhile, they get the suffix {@code .removed} instead, and stay for the
+     * operator.
      *
      * @param isWhole whether the log has every committed record
      * @param lossEpoch latest leader epoch at whose start the partition may have lost records
@@ -212,7 +234,10 @@ public final class KeptEntries {
     public void release(boolean isWhole, int lossEpoch) throws IOException {
         for (KeptFile file : List.copyOf(kept)) {
             // The entry before the next one tells a restore that both have the same history.
-            if (log.damage().isEmpty() && (isWhole || file.endOffset() < log.durableEndOffset())) {
+            boolean isPassed =
+                    file.endOffset() < log.durableEndOffset()
+                            || file.endOffset() <= log.logStartOffset();
+            if (log.damage().isEmpty() && (isWhole || isPassed)) {
                 release(file, file.leaderEpoch() < lossEpoch);
                 kept.remove(file);
             }

@@ -142,6 +142,18 @@ final class LogClaims {
         write();
     }
 
+    /** Lowers the tombstone horizon. Durable when it returns, and unchanged if that fails. */
+    synchronized void lowerTombstoneHorizon(long offset) throws IOException {
+        long before = tombstoneHorizon;
+        tombstoneHorizon = Math.min(before, offset);
+        try {
+            write();
+        } catch (IOException e) {
+            tombstoneHorizon = before;
+            throw e;
+        }
+    }
+
     /**
      * Raises the offset up to which the log was compacted, and sets the ages of the tombstones
      * below it. Durable when it returns, the ages only with {@code store}.

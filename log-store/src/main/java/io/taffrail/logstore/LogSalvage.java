@@ -4,6 +4,7 @@ package io.taffrail.logstore;
 import static io.taffrail.logstore.segment.SegmentContext.REMOVED_SUFFIX;
 
 import io.taffrail.logstore.LogHoles.Hole;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
@@ -73,7 +74,7 @@ public final class LogSalvage {
     /**
      * Closes the log, verifies all of it, and removes its damage. Returns the losses by offset. The
      * caller must open the log again, also after an exception, and append in a new leader epoch.
-     * Needs room for a copy of one segment. Durable when it returns. Blocks.
+     * Needs room for a copy of one segment, above the reserve. Durable when it returns. Blocks.
      */
     public static List<Loss> run(FileSystem files, PartitionLog log) throws IOException {
         LogSalvage salvage = new LogSalvage(files, log);
@@ -102,7 +103,7 @@ public final class LogSalvage {
         Map<SegmentFile, List<Hole>> bySegment = new LinkedHashMap<>();
         for (Hole hole : found.holes()) {
             range(hole.segment(), hole.position(), hole.endPosition())
-                    .saveAs(pending(hole.fromOffset(), hole.endOffset()));
+                    .saveAs(pending(hole.fromOffset(), hole.endOffset()), log.context().room());
             bySegment.computeIfAbsent(hole.segment(), segment -> new ArrayList<>()).add(hole);
         }
         for (var holes : bySegment.entrySet()) {
@@ -152,14 +153,19 @@ public final class LogSalvage {
             target.truncate(0);
             long position = 0;
             for (Hole hole : holes) {
-                range(segment, position, hole.position()).appendTo(target);
+                range(segment, position, hole.position()).appendTo(target, log.context().room());
                 if (hole.fromOffset() < hole.endOffset()) {
                     fill(hole, target);
                 }
                 position = hole.endPosition();
             }
-            range(segment, position, segment.bytes()).appendTo(target);
+            range(segment, position, segment.bytes()).appendTo(target, log.context().room());
             target.force();
+        } catch (DiskFullException e) {
+            if (files.exists(copy)) {
+                files.delete(copy);
+            }
+            throw e;
         }
         deleteIndexes(segment);
         files.rename(copy, segment.path());

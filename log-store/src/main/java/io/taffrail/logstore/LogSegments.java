@@ -213,6 +213,9 @@ final class LogSegments {
         for (Segment segment : dropped) {
             segment.retire();
             segment.delete();
+            if (unforced.remove(segment)) {
+                segment.release(); // an open file keeps its space
+            }
         }
         try {
             deleteSnapshots(kept.get(0).baseOffset());

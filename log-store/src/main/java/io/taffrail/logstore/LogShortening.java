@@ -2,12 +2,17 @@
 package io.taffrail.logstore;
 
 import io.taffrail.logstore.epoch.LeaderEpochs;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
+import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.logstore.recovery.ProducerRecovery;
 import io.taffrail.logstore.segment.SegmentContext;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,8 +25,15 @@ import java.util.concurrent.atomic.AtomicLong;
  * not pass an end that falls. Thread-safe.
  */
 final class LogShortening {
+    /** Space that a file system may report as free although it is full. */
+    private static final int DOUBTFUL_BYTES = 1 << 20;
+
+    /** Space for the checkpoint, which is written before any entry is deleted. */
+    private static final int CLAIMS_BYTES = 512;
+
     private final PartitionLog log;
     private final PatientFiles files;
+    private final DiskReserve reserve;
     private final LogGuard guard;
     private final LogSegments segments;
     private final LogClaims claims;
@@ -40,6 +52,7 @@ final class LogShortening {
     LogShortening(
             PartitionLog log,
             PatientFiles files,
+            DiskReserve reserve,
             LogGuard guard,
             LogSegments segments,
             LogClaims claims,
@@ -50,6 +63,7 @@ final class LogShortening {
             Optional<LogTail> tail) {
         this.log = log;
         this.files = files;
+        this.reserve = reserve;
         this.guard = guard;
         this.segments = segments;
         this.claims = claims;
@@ -79,6 +93,7 @@ final class LogShortening {
             throws IOException {
         boolean free = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
         List<DamagedRange> met = new ArrayList<>();
+        requireRoomForClaims();
         guard.exclusively(
                 free,
                 () -> {
@@ -122,6 +137,7 @@ final class LogShortening {
         long offset = leader.offset();
         ProducerStates restarted =
                 ProducerSnapshot.decode(leader.producers(), offset, context.maxProducers());
+        requireRoomForClaims();
         guard.exclusively(true, () -> shorten(() -> restartAt(leader, restarted, rescue)));
     }
 
@@ -137,6 +153,33 @@ final class LogShortening {
         epochs.truncateFromEnd(0);
         epochs.persist();
         guard.forgetDamageFrom(0);
+    }
+
+    /** Implements {@link PartitionLog#limitTombstoneHorizon}, also for a damaged log. */
+    void limitTombstoneHorizon() throws IOException {
+        requireRoomForClaims();
+        guard.exclusively(true, () -> claims.lowerTombstoneHorizon(segments.endOffset()));
+    }
+
+    /**
+     * Makes room, or throws before anything has changed. A change that finds the disk full halfway
+     * closes the log for good, but a full disk must not count as failed (P10).
+     */
+    private void requireRoomForClaims() throws IOException {
+        if (reserve.hasLessThan(DOUBTFUL_BYTES)) {
+            reserve.freeing(this::tryToWrite);
+        }
+    }
+
+    private void tryToWrite() throws IOException {
+        Path trial = context.directory().resolve("room" + SmallFile.UNFINISHED_SUFFIX);
+        try (LogFile file = files.open(trial, OpenMode.CREATE)) {
+            file.write(0, ByteBuffer.allocate(CLAIMS_BYTES));
+        } finally {
+            if (files.exists(trial)) {
+                files.delete(trial);
+            }
+        }
     }
 
     private void shorten(LogGuard.Change change) throws IOException {

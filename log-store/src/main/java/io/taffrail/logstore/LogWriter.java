@@ -94,7 +94,7 @@ final class LogWriter {
                 requireRoom(append.bytes());
             }
             beginEpoch(append.leaderEpoch(), segments.endOffset());
-            rollIfDue(append.bytes(), append.endOffset());
+            rollIfDue(append.bytes(), append.endOffset(), environment.clock().wallMs());
             long formerEndOffset = segments.endOffset();
             ByteBuffer[] entries = append.buffers();
             write(entries, append.headers());
@@ -124,7 +124,8 @@ final class LogWriter {
             for (OffsetAndEpoch start : append.epochStarts()) {
                 beginEpoch(start.leaderEpoch(), start.offset());
             }
-            rollIfDue(append.bytes(), append.endOffset());
+            // By the clock, each run of old entries would get a segment of its own.
+            rollIfDue(append.bytes(), append.endOffset(), append.firstAppendTimeMs());
             ByteBuffer[] entries = append.buffers();
             write(entries, append.headers());
             tail.ifPresent(kept -> kept.replicated(from, segments.endOffset(), entries));
@@ -232,23 +233,23 @@ final class LogWriter {
         return producers.transactions().visibility(noted);
     }
 
-    private void rollIfDue(long bytes, long endOffset) throws IOException {
+    private void rollIfDue(long bytes, long endOffset, long appendTimeMs) throws IOException {
         Segment active = segments.active();
         boolean tooLarge = active.summary().logBytes() + bytes > config.segmentBytes();
         boolean tooFar = endOffset - active.baseOffset() > Integer.MAX_VALUE;
-        if (tooLarge || tooFar || isTooOld(active)) {
+        if (tooLarge || tooFar || isTooOld(active, appendTimeMs)) {
             roll();
         }
     }
 
     void rollIfTooOld() throws IOException {
-        if (isTooOld(segments.active())) {
+        if (isTooOld(segments.active(), environment.clock().wallMs())) {
             roll();
         }
     }
 
-    private boolean isTooOld(Segment active) {
-        long ageMs = environment.clock().wallMs() - active.summary().firstAppendTimeMs();
+    private boolean isTooOld(Segment active, long nowMs) {
+        long ageMs = nowMs - active.summary().firstAppendTimeMs();
         // A negative age comes from a clock that was ahead and has been corrected.
         return !active.isEmpty() && Math.abs(ageMs) >= config.segmentAge().toMillis();
     }

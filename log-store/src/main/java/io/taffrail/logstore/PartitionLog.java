@@ -167,6 +167,7 @@ public final class PartitionLog implements AutoCloseable {
                 new LogShortening(
                         this,
                         files,
+                        environment.reserve(),
                         guard,
                         segments,
                         claims,
@@ -819,6 +820,10 @@ public final class PartitionLog implements AutoCloseable {
         if (offset <= logStartOffset() || offset > highWatermark()) {
             return;
         }
+        environment.reserve().freeing(() -> deleteBelow(offset));
+    }
+
+    private void deleteBelow(long offset) throws IOException {
         if (offset == logEndOffset()) {
             writer.roll(); // keeps one segment, which is empty
         }
@@ -922,6 +927,30 @@ public final class PartitionLog implements AutoCloseable {
     /** Returns the offset below which everything was compacted. */
     public long compactedEndOffset() {
         return claims.compactedEndOffset();
+    }
+
+    /**
+     * Takes over the tombstone horizon of the leader, if it is higher and this log was compacted up
+     * to there (P22). Durable when it returns. Blocks.
+     */
+    public void adoptTombstoneHorizon(long offset) throws IOException {
+        changes.run(
+                () -> {
+                    if (offset <= compactedEndOffset()) {
+                        claims.raiseTombstoneHorizon(offset);
+                    }
+                });
+    }
+
+    /**
+     * Lowers the tombstone horizon to the log end, if it is above. An unfinished copy can then
+     * continue only from a leader that has all tombstones from there on (P22). Durable when it
+     * returns. Blocks.
+     */
+    public void limitTombstoneHorizon() throws IOException {
+        if (tombstoneHorizon() > logEndOffset()) {
+            shortening.limitTombstoneHorizon();
+        }
     }
 
     /** Returns the object that knows when a {@link LogCompactor} has work in this log. */

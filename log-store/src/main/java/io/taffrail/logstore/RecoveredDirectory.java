@@ -49,7 +49,8 @@ record RecoveredDirectory(
                         config.timestampType(),
                         config.indexIntervalBytes(),
                         environment.producers().max(),
-                        environment.producers()::keepsAbortsOnDisk);
+                        environment.producers()::keepsAbortsOnDisk,
+                        environment.reserve()::requireRoom);
         JournalState journal =
                 environment.journal().isPresent()
                         ? environment.journal().get().beforeOpening(directory)

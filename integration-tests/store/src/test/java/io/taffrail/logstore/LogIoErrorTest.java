@@ -418,11 +418,12 @@ class LogIoErrorTest {
             appendOne(log, "value " + i, taken);
         }
         log.awaitDurable(4);
-        fillDisk();
+        disk.onBeforeWrite(path -> fillDisk()); // after the truncation has looked for room
         assertThatThrownBy(() -> log.truncateTo(2, TruncationReason.OUT_OF_ISR_AND_ELR))
                 .isInstanceOf(LogFailedException.class)
                 .hasCauseInstanceOf(DiskFullException.class);
         assertThat(failures).hasSize(1);
+        disk.onBeforeWrite(path -> {});
         makeRoom();
         log.close();
         PartitionLog again = open(Runnable::run);

@@ -60,6 +60,9 @@ public final class NioFileSystem implements FileSystem {
     }
 
     private static IOException translated(FileSystemException e, BooleanSupplier canOpenAnything) {
+        if (saysFull(e.getReason())) {
+            return new DiskFullException(e.getMessage(), e);
+        }
         return isOutOfDescriptors(e, canOpenAnything)
                 ? new TooManyOpenFilesException(e.getMessage(), e)
                 : e;
@@ -91,7 +94,11 @@ public final class NioFileSystem implements FileSystem {
 
     @Override
     public void createDirectories(Path directory) throws IOException {
-        Files.createDirectories(directory);
+        try {
+            Files.createDirectories(directory);
+        } catch (FileSystemException e) {
+            throw translated(e, () -> true);
+        }
     }
 
     @Override
@@ -184,10 +191,13 @@ public final class NioFileSystem implements FileSystem {
      * tells.
      */
     static boolean isFull(IOException failure, long unwrittenBytes, LongSupplier usableBytes) {
-        String words = String.valueOf(failure.getMessage());
-        return words.contains("No space left")
-                || words.contains("quota exceeded")
+        return saysFull(failure.getMessage())
                 || usableBytes.getAsLong() < unwrittenBytes + FILE_SYSTEMS_OWN_BYTES;
+    }
+
+    private static boolean saysFull(String words) {
+        return words != null
+                && (words.contains("No space left") || words.contains("quota exceeded"));
     }
 
     private record NioLogFile(FileChannel channel, Path path) implements LogFile {

@@ -3,6 +3,7 @@ package io.taffrail.logstore.producer;
 
 import io.taffrail.logstore.files.Checksum;
 import io.taffrail.logstore.files.DamagedFileException;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
@@ -77,6 +78,11 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
         try (LogFile file = files.open(path, OpenMode.CREATE)) {
             file.truncate(0);
             file.write(0, bytes);
+        } catch (DiskFullException e) {
+            if (files.exists(path)) {
+                files.delete(path); // the next attempt would take it for complete
+            }
+            throw e;
         }
     }
 

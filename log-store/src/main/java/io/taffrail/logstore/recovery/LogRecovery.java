@@ -16,6 +16,7 @@ import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.recovery.SegmentScan.BadTail;
 import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.FileRange;
+import io.taffrail.logstore.segment.Room;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
@@ -50,6 +51,9 @@ import java.util.stream.Stream;
  */
 public final class LogRecovery {
     private static final int REWRITE_BYTES = 256 << 10;
+
+    /** Size up to which the copy of a torn tail may use the reserve, like other small files. */
+    private static final int SMALL_TAIL_BYTES = 1 << 20;
 
     private final SegmentContext context;
     private final FlushPolicy flush;
@@ -371,14 +375,12 @@ public final class LogRecovery {
 
     private void keep(SegmentScan scan, BadTail tail) throws IOException {
         Path copy = context.directory().resolve("torn-tail");
+        Room room = tail.bytes() <= SMALL_TAIL_BYTES ? bytes -> {} : context.room();
         try {
             new FileRange(files(), scan.path(), tail.position(), tail.position() + tail.bytes())
-                    .saveAs(copy);
+                    .saveAs(copy, room);
             notes.add("kept the torn tail in " + copy);
         } catch (DiskFullException e) {
-            if (files().exists(copy)) {
-                files().delete(copy);
-            }
             notes.add("found no room to keep the torn tail");
         }
     }

@@ -4,6 +4,7 @@ package io.taffrail.logstore.segment;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.files.ResourceExhaustedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -13,15 +14,15 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
     private static final int CHUNK_BYTES = 256 << 10;
 
     /** Appends the bytes to {@code target}. */
-    public void appendTo(LogFile target) throws IOException {
-        appendTo(target, LogFile::read);
+    public void appendTo(LogFile target, Room room) throws IOException {
+        appendTo(target, room, LogFile::read);
     }
 
     private interface Reading {
         void read(LogFile source, long position, ByteBuffer target) throws IOException;
     }
 
-    private void appendTo(LogFile target, Reading reading) throws IOException {
+    private void appendTo(LogFile target, Room room, Reading reading) throws IOException {
         if (position == endPosition) {
             return;
         }
@@ -29,6 +30,7 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
             ByteBuffer chunk =
                     ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, endPosition - position));
             for (long at = position; at < endPosition; at += CHUNK_BYTES) {
+                room.require(endPosition - at);
                 reading.read(
                         source,
                         at,
@@ -40,13 +42,18 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
 
     /**
      * Makes the bytes the contents of the file {@code copy}, as far as the disk can read them
-     * ({@link BadSectors}). Durable when it returns.
+     * ({@link BadSectors}). Durable when it returns. Leaves no file if there is no room for it.
      */
-    public void saveAs(Path copy) throws IOException {
+    public void saveAs(Path copy, Room room) throws IOException {
         try (LogFile target = files.open(copy, OpenMode.CREATE)) {
             target.truncate(0);
-            appendTo(target, BadSectors::read);
+            appendTo(target, room, BadSectors::read);
             target.force();
+        } catch (ResourceExhaustedException e) {
+            if (files.exists(copy)) {
+                files.delete(copy);
+            }
+            throw e;
         }
         files.syncDirectory(copy.toAbsolutePath().getParent());
     }

@@ -24,12 +24,14 @@ final class PrefixCopy {
      * Replaces a file by its first {@code bytes}, durably. Returns false instead if the disk has no
      * room for the copy, because the truncation may be what makes room.
      */
-    static boolean replace(FileSystem files, Path path, LogFile old, long bytes)
+    static boolean replace(SegmentContext context, Path path, LogFile old, long bytes)
             throws IOException {
+        FileSystem files = context.files();
         Path copy = path.resolveSibling(path.getFileName() + SmallFile.UNFINISHED_SUFFIX);
         try (LogFile target = files.open(copy, OpenMode.CREATE)) {
             ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, bytes));
             for (long at = 0; at < bytes; at += CHUNK_BYTES) {
+                context.room().require(bytes - at);
                 chunk.clear().limit((int) Math.min(CHUNK_BYTES, bytes - at));
                 old.read(at, chunk);
                 target.write(at, chunk.flip());

@@ -330,8 +330,7 @@ public final class Segment {
         summary = prefix;
         indexes.truncateTo(position);
         generation.incrementAndGet(); // first, so that no reader sends what it lends after this
-        if (position < lentBytes.get()
-                && PrefixCopy.replace(context.files(), path, open, position)) {
+        if (position < lentBytes.get() && PrefixCopy.replace(context, path, open, position)) {
             lentBytes.set(0);
             useReplacedFile();
         } else {

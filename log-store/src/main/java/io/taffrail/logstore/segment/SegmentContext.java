@@ -15,6 +15,7 @@ import java.util.regex.Pattern;
  * @param indexIntervalBytes bytes of log for each slot of an index
  * @param maxProducers limit of the node, which also bounds each producer state that is rebuilt
  * @param abortsOnDisk returns whether such a state may evict aborted ranges
+ * @param room space for copies of entries
  */
 public record SegmentContext(
         FileSystem files,
@@ -23,7 +24,8 @@ public record SegmentContext(
         TimestampType timestampType,
         int indexIntervalBytes,
         int maxProducers,
-        BooleanSupplier abortsOnDisk) {
+        BooleanSupplier abortsOnDisk,
+        Room room) {
     public static final String LOG_SUFFIX = ".log";
 
     /** Suffix of entries that a repair has taken out of the log, until the log has them again. */
@@ -72,7 +74,8 @@ public record SegmentContext(
                 timestampType,
                 indexIntervalBytes,
                 maxProducers,
-                abortsOnDisk);
+                abortsOnDisk,
+                room);
     }
 
     IndexFile indexFile(long baseOffset, IndexFile.Kind kind) {
