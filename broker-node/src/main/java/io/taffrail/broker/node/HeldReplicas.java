@@ -31,6 +31,7 @@ import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.tier.store.DirectoryStore;
 import io.taffrail.tier.store.ObjectStore;
 import java.io.IOException;
 import java.util.Optional;
@@ -112,7 +113,7 @@ record HeldReplicas(
         CatchUpThrottle throttle = new CatchUpThrottle(setting.clock(), CatchUpThrottle.UNLIMITED);
         ReplicaFetchers fetchers = fetchers(setting, links, brokerEpoch, throttle);
         RetentionClock retentionClock = new RetentionClock(setting.clock());
-        ObjectStore store = setting.environment().stores().apply(config.tier().store());
+        ObjectStore store = store(setting);
         BrokerTiers tiers = new BrokerTiers(tierEnvironment(setting, links, retentionClock), store);
         Replicas replicas =
                 new Replicas(
@@ -172,6 +173,16 @@ record HeldReplicas(
                 retentionClock,
                 store,
                 tiers);
+    }
+
+    /**
+     * Opens the store. A directory spares the reserve, because it may be on the disk of the logs.
+     */
+    private static ObjectStore store(BrokerSetting setting) {
+        ObjectStore store = setting.environment().stores().apply(setting.config().tier().store());
+        return store instanceof DirectoryStore directory
+                ? directory.sparing(setting.config().storage().reserveBytes())
+                : store;
     }
 
     private static TierEnvironment tierEnvironment(

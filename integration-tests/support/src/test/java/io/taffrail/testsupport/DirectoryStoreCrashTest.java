@@ -2,6 +2,7 @@
 package io.taffrail.testsupport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.DirectoryStore;
@@ -11,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -48,5 +50,18 @@ final class DirectoryStoreCrashTest extends ObjectStoreContract {
                 assertThat(store.getWhole(key, 100)).isEqualTo(ByteBuffer.wrap(SMALL));
             }
         }
+    }
+
+    @Test
+    void leavesTheReserveToSmallObjects() throws StoreException {
+        SimulatedDisk disk = new SimulatedDisk(1);
+        disk.setCapacityBytes(4 << 20);
+        store = new DirectoryStore(disk, ROOT).sparing(4 << 20);
+
+        assertThatThrownBy(() -> store.put("large", Content.of(new byte[2 << 20])))
+                .hasMessageContaining("disk.reserve.bytes");
+        store.put("small", Content.of(SMALL));
+
+        assertThat(store.list("", "")).hasSize(1);
     }
 }

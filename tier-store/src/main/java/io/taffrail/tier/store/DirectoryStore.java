@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.store;
 
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
@@ -50,9 +51,13 @@ public final class DirectoryStore implements ObjectStore {
 
     private static final int RENAME_ATTEMPTS = 100;
 
+    /** Size up to which an object may use the reserve, because retention needs a new manifest. */
+    private static final int SMALL_BYTES = 1 << 20;
+
     private final FileSystem files;
     private final Path root;
     private final Clock clock;
+    private final long reserveBytes;
     private volatile boolean rootIsDurable;
     private volatile long nextCleaningNanos;
 
@@ -61,10 +66,20 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     public DirectoryStore(FileSystem files, Path root, Clock clock) {
+        this(files, root, clock, 0);
+    }
+
+    private DirectoryStore(FileSystem files, Path root, Clock clock, long reserveBytes) {
         this.files = files;
         this.root = root.toAbsolutePath().normalize();
         this.clock = clock;
+        this.reserveBytes = reserveBytes;
         nextCleaningNanos = clock.nanoTime();
+    }
+
+    /** Returns a store in the same directory that leaves so many bytes of its disk free. */
+    public DirectoryStore sparing(long bytes) {
+        return new DirectoryStore(files, root, clock, bytes);
     }
 
     @Override
@@ -135,6 +150,9 @@ public final class DirectoryStore implements ObjectStore {
         try (InputStream source = new ContentStream(content, target.toString());
                 LogFile file = files.open(unfinished, OpenMode.CREATE)) {
             for (long position = 0; position < content.bytes(); ) {
+                if (content.bytes() > SMALL_BYTES) {
+                    requireRoom(content.bytes() - position);
+                }
                 int bytes = source.read(step);
                 digest.update(step, 0, bytes);
                 file.write(position, ByteBuffer.wrap(step, 0, bytes));
@@ -145,6 +163,21 @@ public final class DirectoryStore implements ObjectStore {
                         Kind.DAMAGED, "the content for " + target + " does not match its MD5");
             }
             file.force();
+        }
+    }
+
+    private void requireRoom(long bytes) throws DiskFullException {
+        if (reserveBytes > 0 && usableBytes() - bytes < reserveBytes) {
+            throw new DiskFullException(
+                    "the remaining space is reserved (disk.reserve.bytes)", null);
+        }
+    }
+
+    private long usableBytes() {
+        try {
+            return files.usableBytes(root);
+        } catch (IOException e) {
+            return Long.MAX_VALUE; // some network file systems do not tell
         }
     }
 
