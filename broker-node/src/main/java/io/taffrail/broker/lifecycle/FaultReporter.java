@@ -52,12 +52,16 @@ public final class FaultReporter implements ReplicaFaults {
      */
     private static final long FULL_DISK_OVER_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** Report on its way. The number lets a repeated report replace an equal one. */
+    private record Sending(long number, Report report, Runnable onAccepted) {}
+
     private final int brokerId;
     private final ControllerChannels channels;
     private final ScheduledExecutorService timer;
     private final Clock clock;
     private final IntSupplier featureLevel;
-    private final Map<TopicPartition, Report> newest = new ConcurrentHashMap<>();
+    private final Map<TopicPartition, Sending> newest = new ConcurrentHashMap<>();
+    private final AtomicLong numbers = new AtomicLong();
     private final AtomicInteger outstanding = new AtomicInteger();
     private final AtomicLong fullDiskMetAt;
     private volatile long brokerEpoch;
@@ -133,8 +137,9 @@ public final class FaultReporter implements ReplicaFaults {
         }
         log(report);
         outstanding.incrementAndGet();
-        newest.put(report.partition(), report);
-        send(report, onAccepted);
+        Sending sending = new Sending(numbers.incrementAndGet(), report, onAccepted);
+        newest.put(report.partition(), sending);
+        send(sending);
     }
 
     private static void log(Report report) {
@@ -219,59 +224,62 @@ public final class FaultReporter implements ReplicaFaults {
      * Sends outside of the gRPC context of the call that met the fault, because that call may end
      * first.
      */
-    private void send(Report report, Runnable onAccepted) {
+    private void send(Sending sending) {
         try {
-            Context.ROOT.run(() -> sendInRootContext(report, onAccepted));
+            Context.ROOT.run(() -> sendInRootContext(sending));
         } catch (RuntimeException | Error e) { // without direct memory gRPC cannot send it
-            LOG.error("cannot send the report about {}; trying again", report.partition(), e);
-            sendLater(report, onAccepted);
+            LOG.error(
+                    "cannot send the report about {}; trying again",
+                    sending.report().partition(),
+                    e);
+            sendLater(sending);
         }
     }
 
-    private void sendInRootContext(Report report, Runnable onAccepted) {
+    private void sendInRootContext(Sending sending) {
         int controller = channels.next();
         GrpcFutures.whenDone(
                 ControllerServiceGrpc.newFutureStub(channels.channel(controller))
                         .withDeadline(channels.deadlineAfter(TIMEOUT))
-                        .reportReplica(request(report)),
+                        .reportReplica(request(sending.report())),
                 response -> {
-                    onAccepted.run();
-                    ended(report);
+                    sending.onAccepted().run();
+                    ended(sending);
                 },
-                failure -> again(report, onAccepted, controller, Status.fromThrowable(failure)));
+                failure -> again(sending, controller, Status.fromThrowable(failure)));
     }
 
-    private void again(Report report, Runnable onAccepted, int controller, Status status) {
+    private void again(Sending sending, int controller, Status status) {
         switch (status.getCode()) {
             case UNAVAILABLE, DEADLINE_EXCEEDED, CANCELLED -> {
                 channels.isNotActive(controller, Optional.empty());
-                sendLater(report, onAccepted);
+                sendLater(sending);
             }
             default -> {
                 LOG.warn(
                         "the controller refused the report about {}: {}",
-                        report.partition(),
+                        sending.report().partition(),
                         status);
-                ended(report);
+                ended(sending);
             }
         }
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // sendAgain handles its failures
-    private void sendLater(Report report, Runnable onAccepted) {
-        timer.schedule(() -> sendAgain(report, onAccepted), RETRY_MS, TimeUnit.MILLISECONDS);
+    private void sendLater(Sending sending) {
+        timer.schedule(() -> sendAgain(sending), RETRY_MS, TimeUnit.MILLISECONDS);
     }
 
-    private void sendAgain(Report report, Runnable onAccepted) {
-        if (report.equals(newest.get(report.partition()))) {
-            send(report, onAccepted);
+    private void sendAgain(Sending sending) {
+        if (sending.equals(newest.get(sending.report().partition()))) {
+            send(sending);
         } else {
-            ended(report);
+            ended(sending);
         }
     }
 
-    private void ended(Report report) {
-        newest.remove(report.partition(), report);
+    private void ended(Sending sending) {
+        newest.remove(sending.report().partition(), sending);
         outstanding.decrementAndGet();
     }
 

@@ -5,22 +5,26 @@ import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.storage.Stray;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Periodic check of the data directory's disk: how full it is, and whether its free space is below
- * the reserve. Also deletes logs that were set aside long ago. Other threads may read the last
+ * the reserve. Also deletes strays, and keeps the spare file. Other threads may read the last
  * result.
  */
 final class DataDirectoryWatch implements DirectoryReport {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryWatch.class);
-    private static final Duration STRAYS_KEPT = Duration.ofHours(1); // P4
+
+    /**
+     * A disk is nearly full with less than one of so many parts above its reserve, as in the alert.
+     */
+    private static final int NEARLY_FULL_PARTS = 10;
 
     private final FileSystem files;
     private final DataDirectory directory;
@@ -96,15 +100,6 @@ final class DataDirectoryWatch implements DirectoryReport {
                             files.usableBytes(directory.path()),
                             reserveBytes,
                             replicas.counts().logBytes());
-            directory
-                    .deleteStrays(STRAYS_KEPT)
-                    .forEach(
-                            stray ->
-                                    LOG.info(
-                                            "deleted {}, a log that was set aside at least {} min"
-                                                    + " ago",
-                                            stray.directory(),
-                                            stray.age().toMinutes()));
         } catch (IOException e) {
             LOG.warn("cannot read the free space on the disk of {}", directory.path(), e);
         }
@@ -116,6 +111,30 @@ final class DataDirectoryWatch implements DirectoryReport {
                     seen.freeBytes(),
                     reserveBytes);
             onChange.run();
+        }
+        tidy();
+    }
+
+    private void tidy() {
+        boolean lacksRoom =
+                readOnly()
+                        || (seen.totalBytes() > 0
+                                && seen.freeBytes() - reserveBytes
+                                        < seen.totalBytes() / NEARLY_FULL_PARTS);
+        try {
+            for (Stray stray : directory.deleteStrays(replicas.strayRule(lacksRoom)::deletes)) {
+                LOG.info(
+                        "deleted {}, a log that the cluster no longer places here",
+                        stray.directory());
+            }
+            if (!faults.directoryOffline()) {
+                reserve.keepSpare();
+            }
+        } catch (IOException e) {
+            LOG.warn(
+                    "cannot delete the strays or fill the spare file in {}; trying again: {}",
+                    directory.path(),
+                    e.toString());
         }
     }
 

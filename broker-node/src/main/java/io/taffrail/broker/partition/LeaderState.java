@@ -205,12 +205,21 @@ public class LeaderState {
     // Followers
 
     /**
-     * Returns whether a follower must begin again, because its log ends below the log start (P16)
-     * or below the tombstone horizon (P22). It lacks records or tombstones that this leader has
-     * already deleted.
+     * Returns whether a follower must begin again, because it lacks records that this leader has
+     * deleted (P16), or because a deleted key could come back (P22).
+     *
+     * <p>A log has no record that a tombstone below its horizon deletes. Take a copy that began
+     * under the horizon 100 and ends at 40. It needs no tombstone below 100, so it may continue
+     * from a leader whose horizon is at most 100. But that leader must have applied all those
+     * tombstones. Otherwise the copy would get a deleted record here, and miss its tombstone at the
+     * next leader.
      */
-    public boolean isOvertaken(long logEndOffset, long logStartOffset, long tombstoneHorizon) {
-        return logEndOffset < logStartOffset || logEndOffset < tombstoneHorizon;
+    public boolean isOvertaken(FollowerOpen open, Removals here) {
+        long end = open.logEndOffset();
+        long horizon = open.tombstoneHorizon();
+        return end < here.logStartOffset()
+                || Math.max(end, horizon) < here.tombstoneHorizon()
+                || Math.max(end, here.appliedEndOffset()) < horizon;
     }
 
     /** Returns whether to accept an open request. Changes nothing. */

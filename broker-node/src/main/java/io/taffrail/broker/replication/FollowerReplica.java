@@ -22,6 +22,7 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,6 +52,7 @@ final class FollowerReplica implements ReplicationTarget {
     private final ReplicaListeners listeners = new ReplicaListeners();
 
     private final FollowerReads reads;
+    private final FollowerHorizon horizon;
     private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
     private final FollowerState state; // guarded by lock
@@ -71,7 +73,7 @@ final class FollowerReplica implements ReplicationTarget {
 
     private volatile long subscription = -1;
     private volatile long leaderHighWatermark = Long.MAX_VALUE;
-    private volatile long tombstoneHorizon;
+    private volatile boolean requested; // a subscription, in this epoch
 
     /**
      * @param subscriptions source of numbers that rise over all replicas of this process
@@ -93,6 +95,7 @@ final class FollowerReplica implements ReplicationTarget {
         this.leaderEpoch = entry.leaderEpoch();
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
+        this.horizon = new FollowerHorizon(log, environment.blocking());
         this.reads =
                 new FollowerReads(environment, log, entry, partitionCount, tier, listeners::tell);
         this.state = environment.rules().follower(environment.brokerId(), leaderEpoch);
@@ -129,7 +132,12 @@ final class FollowerReplica implements ReplicationTarget {
      * do so too (P22).
      */
     long tombstoneHorizon() {
-        return tombstoneHorizon;
+        return horizon.leaders();
+    }
+
+    /** Returns whether this replica has had everything that its leader knew to be committed. */
+    boolean hasCaughtUp() {
+        return caughtUp;
     }
 
     /** Returns this replica as readers see it. */
@@ -177,10 +185,31 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public CompletableFuture<FollowerOpen> open() {
+        // A damaged leader may be unable to send again what this replica gives up (P19).
+        if (!requested && horizon.mayMissMarker() && !entry.hasDamagedLeader()) {
+            return CompletableFuture.supplyAsync(
+                            () -> change(this::leaveOpenTransactions), environment.blocking())
+                    .thenCompose(next -> request());
+        }
         return mayRestore()
                 ? CompletableFuture.runAsync(this::restore, environment.blocking())
                         .thenCompose(restored -> request())
                 : request();
+    }
+
+    private Next leaveOpenTransactions() {
+        try {
+            horizon.leaveOpenTransactions(
+                    state.mayDrop(entry) && !isInRepair() && log.damage().isEmpty());
+            return Next.OPEN;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private boolean isInRepair() {
+        return entry.hasFault(environment.brokerId(), ReplicaFault.CORRUPT)
+                || !log.kept().isEmpty();
     }
 
     /** Returns whether a repair has kept entries that the leader may be unable to send (P19). */
@@ -229,6 +258,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     private CompletableFuture<FollowerOpen> request() {
+        requested = true;
         FollowerOpen open;
         synchronized (lock) {
             state.opening(subscriptions.getAsLong());
@@ -321,6 +351,7 @@ final class FollowerReplica implements ReplicationTarget {
                                     ? TruncationReason.OUT_OF_ISR_AND_ELR
                                     : TruncationReason.DIVERGENCE);
             divergedOffset = end;
+            log.limitTombstoneHorizon(); // the offsets from here on get other records (P22)
             LOG.info(
                     "{}: truncated the log from offset {} to {}, where it diverged from the leader"
                             + " of epoch {}",
@@ -390,8 +421,7 @@ final class FollowerReplica implements ReplicationTarget {
             return pause();
         }
         try {
-            if (entry.hasFault(environment.brokerId(), ReplicaFault.CORRUPT)
-                    || !log.kept().isEmpty()) {
+            if (isInRepair()) {
                 log.kept().restartAt(from, leaderEpoch);
                 unrestorableOffset = -1;
             } else {
@@ -444,7 +474,8 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     private boolean isOvertaken(RestartPoint from) {
-        return log.logEndOffset() < Math.max(from.offset(), from.tombstoneHorizon());
+        long horizons = Math.max(from.tombstoneHorizon(), log.tombstoneHorizon());
+        return log.logEndOffset() < Math.max(from.offset(), horizons);
     }
 
     private Next pause() {
@@ -582,7 +613,7 @@ final class FollowerReplica implements ReplicationTarget {
             return false; // of entries that this log does not share
         }
         marks.highWatermark().ifPresent(this::highWatermark);
-        tombstoneHorizon = marks.tombstoneHorizon();
+        horizon.onLeaders(marks.tombstoneHorizon());
         advanceLogStart(marks.logStartOffset());
         // A new leader below the min ISR knows no high watermark until this replica has joined
         // the ISR. Then this replica counts as caught up, and the leader checks whether it may

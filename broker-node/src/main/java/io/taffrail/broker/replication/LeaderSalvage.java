@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogSalvage;
+import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.DamagedRange;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -67,6 +68,21 @@ final class LeaderSalvage {
                                     leaderEpoch,
                                     List.of(),
                                     Optional.of(String.valueOf(e.getMessage()))));
+        }
+    }
+
+    /**
+     * Prepares an unfinished copy that an unclean election has chosen. New records get the offsets
+     * up to its tombstone horizon, so that must fall to the log end (P22).
+     */
+    void endCopy(PartitionLog log) {
+        try {
+            log.limitTombstoneHorizon();
+        } catch (IOException e) {
+            LOG.warn(
+                    "{}: could not prepare the log to lead; trying again: {}",
+                    log.partition(),
+                    e.getMessage());
         }
     }
 

@@ -43,6 +43,7 @@ final class LocalReplica implements LogListener {
     private volatile FollowerReplica follower; // null unless another broker leads
     private volatile String unavailable; // null unless the log failed
     private volatile PartitionEntry entry;
+    private volatile boolean awaitsRoom;
     private volatile Optional<PartitionTier> tier = Optional.empty();
     private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
@@ -157,6 +158,7 @@ final class LocalReplica implements LogListener {
      */
     void opened(PartitionLog opened) {
         log = opened;
+        awaitsRoom = false;
         upkeep.changed();
         unavailable = null;
         health.opened(opened.recoveryReport().outcome());
@@ -165,6 +167,18 @@ final class LocalReplica implements LogListener {
     /** Marks the replica as offline, because its log cannot be opened. */
     void failed(String why) {
         unavailable = why;
+        awaitsRoom = false;
+    }
+
+    /** Marks the replica as offline until the disk has room to open its log. */
+    void awaitRoom(String why) {
+        unavailable = why;
+        awaitsRoom = true;
+        upkeep.changed();
+    }
+
+    boolean awaitsRoom() {
+        return awaitsRoom;
     }
 
     void lead(LeaderReplica newLeader) {

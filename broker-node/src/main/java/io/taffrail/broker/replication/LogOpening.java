@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.DamagedFileException;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.model.TopicPartition;
@@ -52,6 +53,9 @@ final class LogOpening {
                 return true;
             }
             PartitionLog log = logs.open(partition, settings.of(partition, image), replica);
+            if (logs.isNewlyPlaced(placed)) {
+                limitHorizon(log);
+            }
             replica.opened(log);
             switch (log.recoveryReport().outcome()) {
                 case CLEAN -> LOG.debug("opened {}", log.recoveryReport());
@@ -61,11 +65,30 @@ final class LogOpening {
         } catch (TooManyOpenFilesException e) {
             replica.failed("this broker has no file descriptor left for its log");
             return false;
+        } catch (DiskFullException e) {
+            LOG.warn(
+                    "cannot open the log of {} until its disk has room: {}",
+                    partition,
+                    e.getMessage());
+            replica.awaitRoom("its log cannot be opened: " + e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
             LOG.error("cannot open the log of {}", partition, e);
             failed(replica, e);
         }
         return true;
+    }
+
+    /**
+     * Keeps a stray from continuing an unfinished copy, because no leader has kept tombstones and
+     * markers for it meanwhile (P22).
+     */
+    private static void limitHorizon(PartitionLog log) throws IOException {
+        try {
+            log.limitTombstoneHorizon();
+        } catch (IOException e) {
+            log.abandon();
+            throw e;
+        }
     }
 
     /**

@@ -28,12 +28,14 @@ final class ReplicaHealth {
     private final Supplier<PartitionEntry> entry;
     private final Supplier<Optional<PartitionLog>> log;
     private final ReplicaFaults faults;
-    private final Runnable onFault;
+    private final Runnable onReport;
+
+    /** Leader epoch of the last report of a missing log that the controller has accepted. */
+    private volatile int missingEpoch = -1;
 
     // Guarded by this
     private ReplicaFault fault = ReplicaFault.NONE;
     private boolean reported;
-    private int reportedEpoch; // leader epoch in the last report
     private boolean keepsFiles;
     private Optional<SalvageResult> salvage = Optional.empty();
 
@@ -42,19 +44,19 @@ final class ReplicaHealth {
      *
      * @param entry returns the partition state that the replica was last given
      * @param log returns the replica's log, if it is open
-     * @param onFault called when the replica has got a fault; must not block
+     * @param onReport called with each report, which the controller may refuse; must not block
      */
     ReplicaHealth(
             TopicPartition partition,
             Supplier<PartitionEntry> entry,
             Supplier<Optional<PartitionLog>> log,
             ReplicaFaults faults,
-            Runnable onFault) {
+            Runnable onReport) {
         this.partition = partition;
         this.entry = entry;
         this.log = log;
         this.faults = faults;
-        this.onFault = onFault;
+        this.onReport = onReport;
     }
 
     /** Returns whether the log is damaged or not open. Takes no lock. */
@@ -108,12 +110,12 @@ final class ReplicaHealth {
     }
 
     /**
-     * Returns whether the log is missing, and the report of that was for an earlier leader epoch.
+     * Returns whether the log is missing, and no report of that was accepted in this leader epoch.
      */
-    synchronized boolean isMissingSinceAnEarlierEpoch() {
+    synchronized boolean isMissingUnreported() {
         return fault == ReplicaFault.LOST
                 && log.get().isEmpty()
-                && reportedEpoch != entry.get().leaderEpoch();
+                && missingEpoch != entry.get().leaderEpoch();
     }
 
     /** Returns whether the fault is one that only a repair ends. */
@@ -140,7 +142,6 @@ final class ReplicaHealth {
     synchronized void report(ReplicaFault found) {
         reported = true;
         fault = found;
-        onFault.run();
         send(found);
     }
 
@@ -173,8 +174,9 @@ final class ReplicaHealth {
     }
 
     private void send(ReplicaFault said) {
+        onReport.run();
         PartitionLog opened = log.get().orElse(null);
-        reportedEpoch = entry.get().leaderEpoch();
+        int reportedEpoch = entry.get().leaderEpoch();
         faults.reported(
                 new ReplicaFaults.Report(
                         partition,
@@ -184,6 +186,9 @@ final class ReplicaHealth {
                         opened == null ? 0 : opened.logEndOffset(),
                         opened != null && said != ReplicaFault.NONE && isShortened(opened)),
                 () -> {
+                    if (said == ReplicaFault.LOST) {
+                        missingEpoch = reportedEpoch;
+                    }
                     if (opened != null && endsSuspicion(said, opened)) {
                         opened.suspicionReported();
                     }

@@ -129,7 +129,7 @@ public final class ReplicaLogs {
      */
     void deleteIfFromBefore(TierId restoredAs, TopicPartition partition, ReplicaEntry replica)
             throws IOException {
-        if (replica.placedIndex() > appliedAtStart.index()
+        if (isNewlyPlaced(replica)
                 && (files.exists(pathOf(partition))
                         || directory.restoreStray(partition.directoryName()))
                 && !TierMarkFile.read(files, pathOf(partition))
@@ -138,6 +138,11 @@ public final class ReplicaLogs {
             LOG.warn("{}: deleting a log from before the topic was restored", partition);
             delete(partition);
         }
+    }
+
+    /** Returns whether the replica was placed here after this broker last stopped. */
+    boolean isNewlyPlaced(ReplicaEntry replica) {
+        return replica.placedIndex() > appliedAtStart.index();
     }
 
     private boolean hasBytes(Path log) throws IOException {
@@ -197,7 +202,7 @@ public final class ReplicaLogs {
 
     /**
      * Sets aside the directory of a replica that the metadata no longer places here. It is deleted
-     * much later (P4).
+     * once the partition is safe elsewhere (P4).
      */
     void setAside(TopicPartition partition) throws IOException {
         Path path = pathOf(partition);

@@ -36,19 +36,34 @@ final class ReplicaRepair {
      */
     boolean isDue(LocalReplica replica) {
         ReplicaFault fault = replica.health().fault();
-        PartitionEntry entry = replica.entry();
         if (fault == ReplicaFault.NONE) {
             return false;
         }
-        boolean recorded =
-                entry.replicaOn(brokerId).map(ReplicaEntry::fault).orElse(fault) == fault;
-        // Only a follower repeats a suspicion: since its election, a leader's log is the valid one.
-        boolean follows = entry.leader().isPresent() && !entry.isLedBy(brokerId);
-        boolean isMissing = replica.health().isMissingSinceAnEarlierEpoch();
-        if (!recorded && (fault == ReplicaFault.CORRUPT || isMissing || follows)) {
+        if (isUnreported(replica)) {
             replica.health().reportAgain();
         }
-        return recorded && isPossible(replica);
+        return recorded(replica.entry()) == fault && isPossible(replica);
+    }
+
+    /**
+     * Returns whether the metadata lacks a report or a withdrawal that is still true. Any thread.
+     */
+    boolean isUnreported(LocalReplica replica) {
+        ReplicaFault fault = replica.health().fault();
+        PartitionEntry entry = replica.entry();
+        if (recorded(entry) == fault) {
+            return false;
+        }
+        if (fault == ReplicaFault.NONE) {
+            return replica.follower().filter(FollowerReplica::hasCaughtUp).isPresent();
+        }
+        // Only a follower repeats a suspicion: since its election, a leader's log is the valid one.
+        boolean follows = entry.leader().isPresent() && !entry.isLedBy(brokerId);
+        return fault == ReplicaFault.CORRUPT || follows || replica.health().isMissingUnreported();
+    }
+
+    private ReplicaFault recorded(PartitionEntry entry) {
+        return entry.replicaOn(brokerId).map(ReplicaEntry::fault).orElse(ReplicaFault.NONE);
     }
 
     /**
@@ -62,9 +77,11 @@ final class ReplicaRepair {
                 && !entry.elr().contains(brokerId);
     }
 
-    /** Returns whether the replica has neither a fault to repair nor kept entries. Any thread. */
-    static boolean isOver(LocalReplica replica) {
+    /** Returns whether the replica has nothing to report, open, repair or release. Any thread. */
+    boolean isOver(LocalReplica replica) {
         return !replica.health().hasLostBytes()
+                && !isUnreported(replica)
+                && !replica.awaitsRoom()
                 && replica.log().map(log -> log.kept().isEmpty()).orElse(true);
     }
 

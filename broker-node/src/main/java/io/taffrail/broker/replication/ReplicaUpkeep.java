@@ -7,6 +7,7 @@ import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.model.Clock;
@@ -220,7 +221,7 @@ public final class ReplicaUpkeep implements AutoCloseable {
      */
     private long retain(LocalReplica replica, PartitionLog log) throws IOException {
         log.expireProducers(log.timeForExpiry(retentionClock, ProducerStates.EXPIRY));
-        log.rollIfTooOld();
+        rollIfTooOld(replica, log);
         long nowMs = retentionClock.nowMs(log.config().retentionAge().orElse(Duration.ZERO));
         boolean retains =
                 replica.leader().isPresent() && replica.tier().isEmpty(); // else its tier does (S4)
@@ -236,6 +237,17 @@ public final class ReplicaUpkeep implements AutoCloseable {
             }
         }
         return log.nextExpiryMs(retains);
+    }
+
+    private static void rollIfTooOld(LocalReplica replica, PartitionLog log) throws IOException {
+        if (replica.follower().filter(follower -> !follower.isInSync()).isPresent()) {
+            return; // more entries of the same age are about to come
+        }
+        try {
+            log.rollIfTooOld();
+        } catch (DiskFullException e) {
+            LOG.debug("{}: no room for a new segment before retention has run", log.partition(), e);
+        }
     }
 
     @Override

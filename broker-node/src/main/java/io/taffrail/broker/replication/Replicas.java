@@ -6,11 +6,12 @@ import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.broker.storage.StrayRule;
 import io.taffrail.broker.tier.Admission;
 import io.taffrail.broker.tier.TierLeadership;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.logstore.files.TooManyOpenFilesException;
+import io.taffrail.logstore.files.ResourceExhaustedException;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -127,6 +128,15 @@ public final class Replicas {
     /** Returns numbers about the replicas. */
     public ReplicaCounts counts() {
         return counts;
+    }
+
+    /** Returns the rule that says which strays may be deleted now. */
+    public StrayRule strayRule(boolean lacksRoom) {
+        return new StrayRule(
+                roles.image(),
+                environment.brokerId(),
+                environment.brokerEpoch().getAsLong(),
+                lacksRoom);
     }
 
     UpkeepQueues queues() {
@@ -310,7 +320,7 @@ public final class Replicas {
         try {
             logs.applied(image.version());
         } catch (DataDirectoryException e) {
-            if (!(e.getCause() instanceof TooManyOpenFilesException)) {
+            if (!(e.getCause() instanceof ResourceExhaustedException)) {
                 throw e;
             }
             unrecorded = true;
@@ -341,19 +351,20 @@ public final class Replicas {
     }
 
     /**
-     * Continues the repairs, which no change of the metadata may remind of: one has failed, or a
-     * faulty replica has found more damage. Also releases kept entries. Any thread. Blocks.
+     * Continues the repairs, which no change of the metadata may remind of: one has failed, a
+     * faulty replica has found more damage, the controller has refused a report, or there was no
+     * room to open a log. Also releases kept entries. Any thread. Blocks.
      */
     void tendRepairs() {
         queues.repairs.pass(this::tendRepair);
     }
 
     private long tendRepair(LocalReplica replica) {
-        if (repair.isPossible(replica)) {
+        if (repair.isPossible(replica) || repair.isUnreported(replica) || replica.awaitsRoom()) {
             due.add(replica);
         }
         repair.releaseKept(replica);
-        return ReplicaRepair.isOver(replica) ? UpkeepQueue.WHEN_WOKEN : UpkeepQueue.AGAIN;
+        return repair.isOver(replica) ? UpkeepQueue.WHEN_WOKEN : UpkeepQueue.AGAIN;
     }
 
     private LocalReplica begin(PartitionEntry partition, MetadataImage image) {
@@ -409,6 +420,11 @@ public final class Replicas {
             steps.run(nameOf(replica), marking.get());
             return;
         }
+        if (leadsUnfinishedCopy(replica, log.get())) {
+            resign(replica, roles.movedTo(replica.partition(), replica.entry()));
+            steps.run(nameOf(replica), () -> salvage.endCopy(log.get()));
+            return;
+        }
         Optional<TierLeadership> tiered =
                 replica.tier()
                         .filter(any -> replica.entry().isLedBy(environment.brokerId()))
@@ -424,6 +440,13 @@ public final class Replicas {
         } else {
             steps.include(nameOf(replica), replica.whenQuiet());
         }
+    }
+
+    private boolean leadsUnfinishedCopy(LocalReplica replica, PartitionLog log) {
+        return replica.entry().isLedBy(environment.brokerId())
+                && replica.unavailable().isEmpty()
+                && log.damage().isEmpty()
+                && log.logEndOffset() < log.tombstoneHorizon();
     }
 
     /** Returns whether a replica's log continues the store. If not, prepares it for that (S8). */

@@ -5,6 +5,7 @@ import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
@@ -12,10 +13,10 @@ import io.taffrail.model.cluster.MetadataVersion;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 
 /**
  * Data directory of a node: its identity (P2), what the node must remember from one start to the
@@ -54,6 +55,7 @@ public final class DataDirectory implements AutoCloseable {
         requireNode(nodeId);
         state = BrokerState.read(files, path);
         cleanMark = CleanMark.take(files, path); // before anything else is changed (P3)
+        new SpareFile(files, path).releaseIfFull(); // only a running node can free its disk
         runningBootId = machine.bootId();
         diskAttachment = machine.diskAttachment(path);
         boolean sameAttachment = // an earlier version did not store it
@@ -306,9 +308,9 @@ public final class DataDirectory implements AutoCloseable {
         return strays.list();
     }
 
-    /** Deletes the strays that have at least this age (P4), and returns them. */
-    public List<Stray> deleteStrays(Duration atLeast) throws IOException {
-        return strays.delete(atLeast);
+    /** Deletes the strays that are due ({@link StrayRule}), and returns them. */
+    public List<Stray> deleteStrays(Predicate<Stray> isDue) throws IOException {
+        return strays.delete(isDue);
     }
 
     /** Releases the directory for other processes. Writes nothing. */

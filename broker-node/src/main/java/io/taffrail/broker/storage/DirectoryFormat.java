@@ -3,6 +3,7 @@ package io.taffrail.broker.storage;
 
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
+import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.model.cluster.DirectoryId;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
@@ -27,6 +28,7 @@ record DirectoryFormat(FileSystem files, Path directory) {
                     BrokerState.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     NodeProperties.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     DataDirectory.TIER,
+                    SpareFile.FILE_NAME,
                     "lost+found");
 
     /** Creates the directory if it is missing. It is durable when this returns. */

@@ -13,6 +13,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,13 +25,16 @@ import org.slf4j.LoggerFactory;
  */
 final class StrayLogs {
     private static final Logger LOG = LoggerFactory.getLogger(StrayLogs.class);
-    private static final String STRAY = ".stray";
+    private static final String STRAY = Stray.SUFFIX;
     private static final String DELETED = ".deleted";
 
     private final FileSystem files;
     private final Path logs;
     private final Clock clock;
     private final Map<String, Long> sinceNanos = new LinkedHashMap<>();
+
+    /** Renamed directories whose files must still be deleted. */
+    private final Queue<Path> remains = new ConcurrentLinkedQueue<>();
 
     private StrayLogs(FileSystem files, Path logs, Clock clock) {
         this.files = files;
@@ -82,12 +88,30 @@ final class StrayLogs {
 
     /** Deletes the closed log in {@code directory} permanently. */
     void remove(Path directory) throws IOException {
-        Path doomed = logs.resolve(directory.getFileName() + DELETED);
-        synchronized (this) {
-            files.rename(directory, doomed);
+        erase(doom(directory, directory.getFileName().toString()));
+    }
+
+    /** Renames a log before its files are deleted, so that half a log never comes back. */
+    private synchronized Path doom(Path directory, String name) throws IOException {
+        Path doomed = logs.resolve(name + DELETED);
+        for (int number = 2; files.exists(doomed); number++) {
+            doomed = logs.resolve(name + "." + number + DELETED);
         }
-        files.syncDirectory(logs);
-        deleteTree(doomed);
+        files.rename(directory, doomed);
+        return doomed;
+    }
+
+    /** Takes no lock, because that would delay the opening of other logs. */
+    private void erase(Path doomed) throws IOException {
+        try {
+            files.syncDirectory(logs);
+            if (files.exists(doomed)) {
+                deleteTree(doomed);
+            }
+        } catch (IOException e) {
+            remains.add(doomed);
+            throw e;
+        }
     }
 
     /**
@@ -119,30 +143,24 @@ final class StrayLogs {
                 .toList();
     }
 
-    /** Deletes the strays that have at least this age, and returns them. */
-    synchronized List<Stray> delete(Duration atLeast) throws IOException {
+    /** Deletes the strays that are due, and returns them. Repeats deletions that have failed. */
+    List<Stray> delete(Predicate<Stray> isDue) throws IOException {
         List<Stray> deleted = new ArrayList<>();
-        for (Stray stray : list()) {
-            if (stray.age().compareTo(atLeast) >= 0) {
-                delete(stray.directory());
-                deleted.add(stray);
+        synchronized (this) {
+            for (Stray stray : list()) {
+                if (isDue.test(stray)) {
+                    if (files.exists(stray.directory())) { // otherwise an operator needed its room
+                        remains.add(doom(stray.directory(), stray.logName()));
+                    }
+                    sinceNanos.remove(stray.logName());
+                    deleted.add(stray);
+                }
             }
         }
+        for (Path doomed = remains.poll(); doomed != null; doomed = remains.poll()) {
+            erase(doomed);
+        }
         return deleted;
-    }
-
-    private void delete(Path stray) throws IOException {
-        String suffixed = stray.getFileName().toString();
-        String name = suffixed.substring(0, suffixed.length() - STRAY.length());
-        Path doomed = logs.resolve(name + DELETED);
-        move(stray, doomed); // first, so that half a log never comes back
-        sinceNanos.remove(name);
-        deleteTree(doomed);
-    }
-
-    private void move(Path from, Path to) throws IOException {
-        files.rename(from, to);
-        files.syncDirectory(logs);
     }
 
     private void deleteTree(Path path) throws IOException {

@@ -14,6 +14,7 @@ import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.Machine;
+import io.taffrail.broker.storage.Stray;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.PartitionLog;
@@ -282,6 +283,11 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
         if (!replicas.isComplete()) {
             replicas.complete();
         }
+    }
+
+    /** Deletes the strays that are due, and returns them. */
+    List<Stray> deleteStrays(boolean lacksRoom) throws IOException {
+        return directory.deleteStrays(replicas.strayRule(lacksRoom)::deletes);
     }
 
     void tickBusyLeaders() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.model.BrokenInvariantException;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -24,6 +25,7 @@ final class StrayLogsTest {
     private static final String NAME = "orders-0.00000000-0000-0001-0000-000000000002";
     private static final Path LOG = DIRECTORY.resolve("logs").resolve(NAME);
     private static final Duration HOUR = Duration.ofHours(1);
+    private static final StrayRule BY_AGE = new StrayRule(MetadataImage.EMPTY, 1, 1, true);
 
     private final SimulatedClock clock = new SimulatedClock();
 
@@ -100,10 +102,10 @@ final class StrayLogsTest {
         try (DataDirectory directory = open(disk)) {
             directory.renameToStray(LOG);
             clock.advance(HOUR.minusNanos(1));
-            assertThat(directory.deleteStrays(HOUR)).isEmpty();
+            assertThat(directory.deleteStrays(BY_AGE::deletes)).isEmpty();
             assertThat(logs(disk)).hasSize(1);
             clock.advance(Duration.ofNanos(1));
-            assertThat(directory.deleteStrays(HOUR)).hasSize(1);
+            assertThat(directory.deleteStrays(BY_AGE::deletes)).hasSize(1);
             assertThat(logs(disk)).isEmpty();
             assertThat(directory.strays()).isEmpty();
         }
@@ -117,7 +119,7 @@ final class StrayLogsTest {
         }
         clock.advance(HOUR.multipliedBy(3));
         try (DataDirectory directory = open(disk)) {
-            assertThat(directory.deleteStrays(HOUR)).isEmpty();
+            assertThat(directory.deleteStrays(BY_AGE::deletes)).isEmpty();
         }
     }
 
@@ -171,7 +173,7 @@ final class StrayLogsTest {
 
     private static boolean deletes(DataDirectory directory) {
         try {
-            directory.deleteStrays(HOUR);
+            directory.deleteStrays(BY_AGE::deletes);
             return true;
         } catch (IOException e) {
             return false;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.partition.LeadershipStart;
 import io.taffrail.broker.partition.ProposalAnswer;
+import io.taffrail.broker.partition.Removals;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Collection;
@@ -124,8 +126,8 @@ class WrongLeaderState extends LeaderState {
             }
 
             @Override
-            public boolean isOvertaken(long logEnd, long logStart, long tombstoneHorizon) {
-                return logEnd < logStart;
+            public boolean isOvertaken(FollowerOpen open, Removals here) {
+                return open.logEndOffset() < here.logStartOffset();
             }
         };
     }

@@ -18,8 +18,7 @@ final class Agreement {
      * Returns what the follower has to do first, or empty if the logs agree up to the follower's
      * end.
      *
-     * @param overtaken whether the follower lacks records or tombstones that this log has already
-     *     deleted
+     * @param overtaken whether the follower cannot continue its log (P16, P22)
      */
     static Optional<OpenOutcome> of(PartitionLog log, FollowerOpen open, boolean overtaken)
             throws IOException {
@@ -68,6 +67,6 @@ final class Agreement {
     private static boolean hasBegunAt(RestartPoint start, FollowerOpen open) {
         return open.lastEpoch().isEmpty()
                 && open.logEndOffset() == start.offset()
-                && open.tombstoneHorizon() >= start.tombstoneHorizon();
+                && open.tombstoneHorizon() == start.tombstoneHorizon();
     }
 }

@@ -105,7 +105,7 @@ final class LeaderFollowers implements ReplicationSource {
 
     private OpenOutcome compare(FollowerOpen open) {
         try {
-            boolean overtaken = progress.isOvertaken(open) && !continuesAroundDamage(open);
+            boolean overtaken = progress.isOvertaken(open);
             Optional<OpenOutcome> first = Agreement.of(log, open, overtaken);
             if (first.isPresent() && first.get() instanceof OpenOutcome.Diverged diverged) {
                 progress.diverged(open, diverged.endOffset());
@@ -119,17 +119,6 @@ final class LeaderFollowers implements ReplicationSource {
             LOG.warn("{}: could not compare the log with a follower's", partition(), e);
             return new OpenOutcome.Refused(FailedLog.of(log, e));
         }
-    }
-
-    /**
-     * Returns whether a follower below the tombstone horizon may continue, because this log is
-     * damaged. It opens again behind each damaged entry, so it would never get further (P19). With
-     * the same horizon, it has no record whose tombstone is gone here (P22).
-     */
-    private boolean continuesAroundDamage(FollowerOpen open) {
-        return !log.damage().isEmpty()
-                && open.logEndOffset() >= log.logStartOffset()
-                && open.tombstoneHorizon() >= log.tombstoneHorizon();
     }
 
     private OpenOutcome accept(FollowerOpen open) {

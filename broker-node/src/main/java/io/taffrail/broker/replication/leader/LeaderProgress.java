@@ -8,6 +8,7 @@ import io.taffrail.broker.partition.IsrProposal;
 import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.partition.LeadershipStart;
 import io.taffrail.broker.partition.ProposalAnswer;
+import io.taffrail.broker.partition.Removals;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Clock;
@@ -165,11 +166,12 @@ final class LeaderProgress {
         return state.mayOpen(open);
     }
 
-    /**
-     * Returns whether the follower lacks records or tombstones that this log has already deleted.
-     */
+    /** Calls {@link LeaderState#isOvertaken}. */
     synchronized boolean isOvertaken(FollowerOpen open) {
-        return state.isOvertaken(open.logEndOffset(), log.logStartOffset(), log.tombstoneHorizon());
+        return state.isOvertaken(
+                open,
+                new Removals(
+                        log.logStartOffset(), log.tombstoneHorizon(), log.compactedEndOffset()));
     }
 
     /**

@@ -273,6 +273,12 @@ final class FetcherSlot {
 
     /** Handles a response or a run of entries. Its bytes are consumed afterwards. */
     void take(FetcherCall call, ReplicaPush push) {
+        // A new log start goes first, because a full disk refuses the run and all that follows it.
+        for (ReplicaMarks marks : push.header().getMarksList()) {
+            if (push.entries().hasRemaining() && movesLogStart(new Marked(marks))) {
+                inbox.add(new Marked(marks));
+            }
+        }
         inbox.add(new Pushed(call, push, push.entries().remaining()));
         takeInbox();
     }

@@ -227,4 +227,32 @@ class ReplicaFetcherTest {
                 "all of it is acknowledged",
                 () -> call.acks().stream().anyMatch(ack -> ack.getAcknowledgedOffset() == 4));
     }
+
+    @Test
+    void movesTheLogStartThatComesWithARunWhichAFullDiskRefuses() {
+        ScriptedLeader.Call call = awaitCall(0);
+        SubscriptionOpen open = awaitOpen(call, 0);
+        List<byte[]> entries = entries(EPOCH, EPOCH, EPOCH);
+        call.push(open, open.getSubscription(), 0, 2, null, entries.subList(0, 2));
+        await("both are appended", () -> target.log().logEndOffset() == 2);
+        target.setFull(true);
+
+        ReplicateResponse.Builder run =
+                ReplicateResponse.newBuilder()
+                        .setSlot(open.getSlot())
+                        .setSubscription(open.getSubscription())
+                        .setLeaderEpoch(EPOCH)
+                        .setFromOffset(2)
+                        .setNextOffset(3);
+        run.addMarksBuilder()
+                .setSlot(open.getSlot())
+                .setSubscription(open.getSubscription())
+                .setHighWatermark(3)
+                .setLogStartOffset(2);
+        call.push(run, entries.subList(2, 3));
+
+        await("it unsubscribes", () -> !call.closes().isEmpty());
+        assertThat(target.log().logStartOffset()).isEqualTo(2);
+        assertThat(target.log().sizeBytes()).isZero();
+    }
 }

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.storage.Stray;
+import io.taffrail.broker.storage.StrayRule;
+import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.ReplicaFault;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** Tests when a log that is no longer placed on its broker gives its space back (P4). */
+class StrayScenarioTest {
+    private final ReplicationScript script = new ReplicationScript(3);
+    private final ScriptBroker third = script.broker(3);
+
+    StrayScenarioTest() throws IOException {
+        script.elect(1, 1, 2, 3);
+    }
+
+    @Test
+    void p4ALogThatHasMovedAwayIsDeletedAtOnceEvenWithoutAFreeByte() throws IOException {
+        Path logs = third.log().directory().getParent();
+        third.disk().setCapacityBytes(0);
+        script.assign(1, 2);
+
+        assertThat(third.deleteStrays(false)).hasSize(1);
+        assertThat(third.disk().list(logs)).isEmpty();
+    }
+
+    @Test
+    void p4AStrayStaysWhileItsPartitionIsInDanger() throws IOException {
+        script.assign(1, 2);
+        script.isr(1);
+        assertThat(third.deleteStrays(false)).isEmpty();
+        script.records(1, ReplicaFault.CORRUPT);
+        assertThat(third.deleteStrays(true)).isEmpty();
+        script.loseLeader();
+        assertThat(third.deleteStrays(true)).isEmpty();
+
+        script.elect(2, 2);
+        assertThat(third.deleteStrays(true)).hasSize(1);
+    }
+
+    @Test
+    void p4ALogOfAnUnknownTopicGoesEarlyOnlyForRoomAndWithCurrentMetadata() {
+        ScriptController controller =
+                new ScriptController(List.of(3), Map.of(), id -> third.directoryId());
+        long epoch = controller.nextBrokerEpoch();
+        controller.register(3);
+        controller.elect(3, List.of(3));
+        MetadataImage without =
+                controller.image().apply(new MetadataChange.TopicDeleted(ReplicationScript.TOPIC));
+        Stray stray = new Stray(Path.of(third.log().directory() + ".stray"), Duration.ZERO);
+
+        assertThat(new StrayRule(without, 3, epoch, true).deletes(stray)).isTrue();
+        assertThat(new StrayRule(without, 3, epoch, false).deletes(stray)).isFalse();
+        assertThat(new StrayRule(without, 3, epoch + 1, true).deletes(stray)).isFalse();
+        assertThat(new StrayRule(controller.image(), 3, epoch, true).deletes(stray)).isFalse();
+    }
+}
