@@ -9,6 +9,7 @@ import io.taffrail.model.TopicId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,7 +17,9 @@ import java.util.Random;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Tests of balanced assignments. */
@@ -99,7 +102,7 @@ class BalanceTest {
         member("b", "orders", "bills");
         member("c");
         Map<PartitionId, String> target = share(Map.of(), Assignor.UNIFORM);
-        assertThat(counts(target)).isEqualTo(Map.of("a", 3, "b", 3));
+        assertThat(counts(target)).isEqualTo(Map.of("a", 2, "b", 4));
         assertThat(target).hasSize(6);
         target.forEach(
                 (partition, memberId) ->
@@ -149,5 +152,101 @@ class BalanceTest {
         assertThat(counts(after)).containsEntry("new", 10);
         assertThat(moves(before, after)).isEqualTo(10);
         assertThat(tookMs).isLessThan(1_000);
+    }
+
+    private int difference(
+            Map<PartitionId, String> target, Predicate<String> members, Predicate<String> counted) {
+        Map<PartitionId, String> part = new HashMap<>(target);
+        part.keySet().removeIf(partition -> !counted.test(topics.get(partition)));
+        Map<String, Integer> counts = counts(part);
+        List<Integer> shares =
+                readers.keySet().stream()
+                        .filter(members)
+                        .map(id -> counts.getOrDefault(id, 0))
+                        .toList();
+        return shares.isEmpty() ? 0 : Collections.max(shares) - Collections.min(shares);
+    }
+
+    private void assertSpread(Map<PartitionId, String> target, Assignor assignor) {
+        for (String topic : new TreeSet<>(topics.values())) {
+            assertThat(difference(target, id -> readers.get(id).contains(topic), topic::equals))
+                    .isLessThan(2);
+        }
+        if (assignor == Assignor.UNIFORM) {
+            for (SortedSet<String> read : new HashSet<>(readers.values())) {
+                assertThat(difference(target, id -> readers.get(id).equals(read), any -> true))
+                        .isLessThan(2);
+            }
+        }
+    }
+
+    @Test
+    void aSecondMemberGetsHalfOfEachTopic() {
+        topic("clicks", 12);
+        topic("refunds", 4);
+        member("a", "clicks", "refunds");
+        Map<PartitionId, String> before = share(Map.of(), Assignor.UNIFORM);
+        member("b", "clicks", "refunds");
+
+        for (Assignor assignor : Assignor.values()) {
+            assertSpread(share(before, assignor), assignor);
+            assertThat(moves(before, share(before, assignor))).isEqualTo(8);
+        }
+    }
+
+    @Test
+    void eachTopicStaysSpreadAndOneRoundOfRevocationsIsEnough() {
+        for (int seed = 0; seed < 200; seed++) {
+            Random random = new Random(seed);
+            Assignor assignor = seed % 3 == 0 ? Assignor.RANGE : Assignor.UNIFORM;
+            boolean readAll = random.nextBoolean();
+            readers.clear();
+            topics.clear();
+            Map<PartitionId, String> owners = Map.of();
+            for (int step = 0; step < 15; step++) {
+                topic("t" + random.nextInt(6), 1 + random.nextInt(12));
+                String id = "m" + random.nextInt(8);
+                if (readers.remove(id) == null) {
+                    member(
+                            id,
+                            IntStream.range(0, 6)
+                                    .filter(i -> readAll || random.nextBoolean())
+                                    .mapToObj(i -> "t" + i)
+                                    .toArray(String[]::new));
+                }
+                owners = rebalance(owners, assignor, random);
+                assertSpread(owners, assignor);
+            }
+        }
+    }
+
+    /** Assigns again after each release, as the coordinator does. No owner may lose more then. */
+    private Map<PartitionId, String> rebalance(
+            Map<PartitionId, String> before, Assignor assignor, Random random) {
+        Map<PartitionId, String> owners = new TreeMap<>(share(before, assignor));
+        List<PartitionId> revoked = new ArrayList<>(owners.keySet());
+        revoked.removeIf(id -> owners.get(id).equals(before.get(id)));
+        revoked.forEach(owners::remove);
+        Collections.shuffle(revoked, random);
+        for (PartitionId released : revoked) {
+            Map<PartitionId, String> target = share(owners, assignor);
+            assertThat(moves(owners, target)).isZero();
+            owners.put(released, target.get(released));
+        }
+        return owners;
+    }
+
+    @Test
+    void aNewMemberOfAGroupWithManySmallTopicsTakesOnlyItsShare() {
+        String[] names = IntStream.range(0, 500).mapToObj(i -> "t" + i).toArray(String[]::new);
+        Stream.of(names).forEach(name -> topic(name, 20));
+        IntStream.range(0, 99).forEach(i -> member("member-" + i, names));
+        Map<PartitionId, String> before = share(Map.of(), Assignor.UNIFORM);
+        member("new", names);
+
+        Map<PartitionId, String> after = share(before, Assignor.UNIFORM);
+
+        assertThat(counts(after).values()).containsOnly(100);
+        assertThat(moves(before, after)).isEqualTo(100);
     }
 }
