@@ -15,6 +15,7 @@ import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.group.ChosenProtocol;
 import io.taffrail.kafka.group.ClassicGroup;
 import io.taffrail.kafka.group.GroupView;
 import io.taffrail.kafka.group.Identity;
@@ -292,6 +293,7 @@ public final class Coordinator {
             String groupId,
             Identity sender,
             int generation,
+            ChosenProtocol protocol,
             Map<String, ByteString> assignments) {
         return ifHere(
                 caller,
@@ -301,7 +303,13 @@ public final class Coordinator {
                     requireRoom(assignments.values().stream().mapToLong(ByteString::size).sum());
                     CompletableFuture<SyncAnswer> answer = new CompletableFuture<>();
                     membersOf(groupId, caller, sender)
-                            .sync(nowMs(), sender, generation, assignments, answer::complete);
+                            .sync(
+                                    nowMs(),
+                                    sender,
+                                    generation,
+                                    protocol,
+                                    assignments,
+                                    answer::complete);
                     HostedGroup group = groups.get(groupId);
                     return answer.thenComposeAsync(
                             given -> onceStored(group, caller, given), thread);

@@ -20,7 +20,7 @@ public final class ClassicGroup {
     static final int MAX_MEMBERS = 10_000;
     static final int MAX_PROTOCOLS = 32;
 
-    /** Time that a new group waits for more members, which often start together. */
+    /** Time that a new group waits after each join, because members often start together. */
     static final int FIRST_DELAY_MS = 500;
 
     /** Step of the rebalance. */
@@ -102,6 +102,8 @@ public final class ClassicGroup {
     private void add(long nowMs, Member member, Consumer<JoinAnswer> reply) {
         if (state == State.EMPTY) {
             notBeforeMs = nowMs + FIRST_DELAY_MS;
+        } else if (nowMs < notBeforeMs) {
+            notBeforeMs = Math.min(nowMs + FIRST_DELAY_MS, barrierEndMs);
         }
         members.add(member);
         awaitGeneration(nowMs, member, reply);
@@ -223,9 +225,13 @@ public final class ClassicGroup {
             long nowMs,
             Identity sender,
             int senderGeneration,
+            ChosenProtocol named,
             Map<String, ByteString> assignments,
             Consumer<SyncAnswer> reply) {
         Verdict verdict = heartbeat(nowMs, sender, senderGeneration);
+        if (verdict == Verdict.NONE && !named.matches(protocolType, protocol)) {
+            verdict = Verdict.INCONSISTENT_GROUP_PROTOCOL;
+        }
         if (verdict != Verdict.NONE) {
             reply.accept(SyncAnswer.refusal(verdict));
             return;

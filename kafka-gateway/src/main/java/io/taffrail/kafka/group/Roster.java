@@ -43,6 +43,9 @@ final class Roster {
                 .isPresent()) {
             return Verdict.FENCED_INSTANCE_ID;
         }
+        if (sender.instanceId().isPresent() && instanceOf(sender).isEmpty()) {
+            return Verdict.UNKNOWN_MEMBER_ID;
+        }
         boolean isMember =
                 withId(sender.memberId())
                         .filter(member -> member.identity.principal().equals(sender.principal()))

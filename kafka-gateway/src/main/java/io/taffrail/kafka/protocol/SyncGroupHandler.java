@@ -3,10 +3,12 @@ package io.taffrail.kafka.protocol;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import io.taffrail.kafka.group.ChosenProtocol;
 import io.taffrail.kafka.group.SyncAnswer;
 import io.taffrail.kafka.group.Verdict;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -32,6 +34,9 @@ final class SyncGroupHandler {
                         request.groupId(),
                         call.sender(request.memberId(), request.groupInstanceId()),
                         request.generationId(),
+                        new ChosenProtocol(
+                                Optional.ofNullable(request.protocolType()),
+                                Optional.ofNullable(request.protocolName())),
                         assignments)
                 .handle(
                         (answer, thrown) ->

@@ -58,10 +58,15 @@ class ClassicGroupTest {
     }
 
     private void sync(String id) {
+        sync(id, new ChosenProtocol(Optional.empty(), Optional.empty()));
+    }
+
+    private void sync(String id, ChosenProtocol protocol) {
         group.sync(
                 nowMs,
                 member(id),
                 joined.get(id).generation(),
+                protocol,
                 Map.of("b", SHARE),
                 answer -> synced.put(id, answer));
     }
@@ -192,5 +197,38 @@ class ClassicGroupTest {
                 .isEqualTo(Verdict.GROUP_MAX_SIZE_REACHED);
         pass(SESSION_MS);
         assertThat(group.isUnused()).isTrue();
+    }
+
+    @Test
+    void aMemberThatNamesAnotherProtocolGetsNoAssignment() {
+        stableWithTwo();
+        sync("a", new ChosenProtocol(Optional.of("connect"), Optional.of("range")));
+        sync("b", new ChosenProtocol(Optional.of("consumer"), Optional.of("sticky")));
+        assertThat(synced.values())
+                .extracting(SyncAnswer::verdict)
+                .containsOnly(Verdict.INCONSISTENT_GROUP_PROTOCOL);
+
+        sync("b", new ChosenProtocol(Optional.of("consumer"), Optional.of("range")));
+        assertThat(synced.get("b").assignment()).isEqualTo(SHARE);
+    }
+
+    @Test
+    void aKnownMemberIdWithAnUnknownInstanceIdIsRefused() {
+        stableWithTwo();
+
+        assertThat(group.mayCommit(nowMs, instance("b", "other"), 1))
+                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        assertThat(group.leave(nowMs, instance("a", "other"))).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void aNewGroupWaitsWhileMembersArriveButOnlyForTheRebalanceTimeout() {
+        for (int i = 0; i < 10; i++) {
+            joinNew("m" + i);
+            assertThat(joined).isEmpty();
+            pass(REBALANCE_MS / 10);
+        }
+
+        assertThat(joined.get("m0").members()).hasSize(10);
     }
 }
