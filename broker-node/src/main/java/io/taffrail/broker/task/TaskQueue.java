@@ -12,6 +12,7 @@ import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,7 +44,9 @@ public final class TaskQueue {
     private QueueRecord.Entry stored;
     private int burials; // in flight
     private Optional<LogFailure> burialFailure = Optional.empty();
-    private boolean lacksLanes;
+
+    /** New partitions that wait for memory, with the limits of their cursors. */
+    private final Map<PartitionId, OptionalLong> unstarted = new LinkedHashMap<>();
 
     TaskQueue(
             String name,
@@ -127,6 +130,7 @@ public final class TaskQueue {
     /** Ends leases and attempts whose time is over. Must be called several times a second. */
     public void tick(Moment now) {
         table.at(now.wallMs());
+        startNewPartitions();
         boolean hadWorkers = hasWorkers();
         settlements.expire(now.ms());
         if (hadWorkers && !hasWorkers()) {
@@ -275,19 +279,17 @@ public final class TaskQueue {
                 remove(lane);
             }
         }
-        lacksLanes = false;
-        ofTopic.forEach(partition -> startIfNew(partition, OptionalLong.empty()));
-        ofDeadTopic.forEach(partition -> startIfNew(partition, OptionalLong.of(0)));
+        unstarted.clear();
+        ofTopic.forEach(partition -> unstarted.put(partition, OptionalLong.empty()));
+        ofDeadTopic.forEach(partition -> unstarted.put(partition, OptionalLong.of(0)));
+        unstarted.keySet().removeIf(table.lanes()::containsKey);
+        startNewPartitions();
     }
 
-    private void startIfNew(PartitionId partition, OptionalLong limit) {
-        if (table.lanes().containsKey(partition)) {
-            return;
-        }
-        if (memory.tasks().hasRoomFor(Lane.BYTES)) {
-            start(partition, new LogPosition(0, OptionalInt.empty()), limit);
-        } else {
-            lacksLanes = true;
+    private void startNewPartitions() {
+        while (!unstarted.isEmpty() && memory.tasks().hasRoomFor(Lane.BYTES)) {
+            PartitionId partition = unstarted.keySet().iterator().next();
+            start(partition, new LogPosition(0, OptionalInt.empty()), unstarted.remove(partition));
         }
     }
 
@@ -349,7 +351,7 @@ public final class TaskQueue {
                     "partition %d has %d open tasks, so its later records wait: raise max_open"
                             .formatted(full.get().partition.partition(), full.get().open.size()));
         }
-        if (full.isPresent() || lacksLanes) {
+        if (full.isPresent() || !unstarted.isEmpty()) {
             return Optional.of(
                     "its coordinator has no memory for more open tasks, so later records wait: raise "
                             + QueueMemory.SETTING);

@@ -495,4 +495,22 @@ class TaskQueueTest {
                                 .map(LogFailure::error))
                 .contains(LogError.OVERLOADED);
     }
+
+    @Test
+    void aNewPartitionStartsAsSoonAsThereIsMemory() {
+        QueueMemory.Accounts others = mail.memory.open();
+        others.tasks().add(MEMORY_BYTES);
+        mail.queue()
+                .follow(
+                        List.of(mail.topic.id, mail.other.id, new FakePartition(1, 2).id),
+                        List.of(mail.deadTopic.id),
+                        true);
+        assertThat(figures().obstacle().orElseThrow()).contains("no memory");
+
+        others.close();
+        mail.pass(100);
+
+        assertThat(figures().partitions()).hasSize(4);
+        assertThat(figures().obstacle()).isEmpty();
+    }
 }
