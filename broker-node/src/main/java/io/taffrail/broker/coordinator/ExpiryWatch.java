@@ -67,6 +67,12 @@ final class ExpiryWatch {
                     "consumer group {} expired, because it had no members and no commits: its positions are deleted",
                     groupId);
         }
+        for (var unread : expired.unreadTopics().entrySet()) {
+            LOG.info(
+                    "the positions of consumer group {} in the topics {} expired, because it no longer reads them",
+                    unread.getKey(),
+                    unread.getValue());
+        }
         if (expired.writers() > 0) {
             LOG.info(
                     "{} idle writers expired. Programs should close the writers that they no longer use",

@@ -229,10 +229,8 @@ public final class GroupCoordinators {
 
         private void read(long endOffset) {
             try {
-                QueueCoordinator.Loader queues = environment.queues().get();
-                GroupLog.Content content = GroupLog.read(leader, endOffset, queues);
-                queues.complete();
-                environment.run(() -> begin(content, queues, endOffset));
+                GroupLog.Content content = GroupLog.read(leader, endOffset, environment.queues());
+                environment.run(() -> begin(content, endOffset));
             } catch (IOException | RuntimeException e) {
                 if (leader.ended().isEmpty()) {
                     LOG.warn(
@@ -257,8 +255,7 @@ public final class GroupCoordinators {
                             TimeUnit.MILLISECONDS);
         }
 
-        private void begin(
-                GroupLog.Content content, QueueCoordinator.Loader queues, long endOffset) {
+        private void begin(GroupLog.Content content, long endOffset) {
             GroupTable table = content.table();
             progress.close();
             CoordinatorState state =
@@ -277,7 +274,7 @@ public final class GroupCoordinators {
                             loop,
                             state,
                             content.writtenMs(),
-                            queues.begin(loop, place.lastQueueGrant()),
+                            content.queues().begin(loop, place.lastQueueGrant()),
                             environment);
             coordinator.start();
             toBeConfirmed = true;

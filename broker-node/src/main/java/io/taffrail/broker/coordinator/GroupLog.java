@@ -18,6 +18,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** Reader and builder of batches in the log of a coordinator. */
 final class GroupLog {
@@ -32,7 +33,7 @@ final class GroupLog {
      *
      * @param writtenMs time of its last record about groups, or 0 without one
      */
-    record Content(GroupTable table, long writtenMs) {}
+    record Content(GroupTable table, long writtenMs, QueueCoordinator.Loader queues) {}
 
     private GroupLog() {}
 
@@ -63,11 +64,33 @@ final class GroupLog {
      * Reads the log from its start to {@code endOffset}, which must be committed. Waits for the
      * disk.
      *
+     * <p>Begins again if compaction has changed the log meanwhile. It may have removed the
+     * tombstone of a value that was read before, which would bring a deleted key back (G5). Nothing
+     * is appended during the read, so the log's size shows such a change. The tombstone horizon
+     * does not, because it rises before the segment is replaced.
+     *
      * @throws IOException if the log cannot be read, or is damaged
      */
-    static Content read(PartitionLeader leader, long endOffset, QueueCoordinator.Loader queues)
+    static Content read(
+            PartitionLeader leader, long endOffset, Supplier<QueueCoordinator.Loader> queues)
             throws IOException {
-        Content content = new Content(GroupTable.EMPTY, 0);
+        while (true) {
+            long bytes = leader.logBytes(0);
+            Content content = readOnce(leader, endOffset, queues.get());
+            if (leader.logBytes(0) == bytes) {
+                content.queues().complete();
+                return content;
+            }
+            if (leader.ended().isPresent()) { // the log may now grow without end
+                throw new IOException(leader.ended().get().summary());
+            }
+        }
+    }
+
+    private static Content readOnce(
+            PartitionLeader leader, long endOffset, QueueCoordinator.Loader queues)
+            throws IOException {
+        Content content = new Content(GroupTable.EMPTY, 0, queues);
         long offset = leader.logStartOffset();
         while (offset < endOffset) {
             LogReadResult result = leader.readVerified(offset, Long.MAX_VALUE, READ_BYTES);
@@ -80,18 +103,14 @@ final class GroupLog {
                 if (slice.bytes() == 0) {
                     return content; // the rest was compacted away
                 }
-                content = apply(content, slice.copy(), leader, queues);
+                content = apply(content, slice.copy(), leader);
                 offset = slice.nextOffset();
             }
         }
         return content;
     }
 
-    private static Content apply(
-            Content before,
-            ByteBuffer entries,
-            PartitionLeader leader,
-            QueueCoordinator.Loader queues)
+    private static Content apply(Content before, ByteBuffer entries, PartitionLeader leader)
             throws IOException {
         GroupTable table = before.table();
         long writtenMs = before.writtenMs();
@@ -115,7 +134,7 @@ final class GroupLog {
                                 RecordBatchLayout.baseTimestampMs(entries, at)
                                         + records.timestampDeltaMs();
                     } else {
-                        queues.add(records.key(), value);
+                        before.queues().add(records.key(), value);
                     }
                 }
             } catch (MalformedRecordsException e) {
@@ -123,6 +142,6 @@ final class GroupLog {
             }
             at += batch.entryBytes();
         }
-        return new Content(table, writtenMs);
+        return new Content(table, writtenMs, before.queues());
     }
 }

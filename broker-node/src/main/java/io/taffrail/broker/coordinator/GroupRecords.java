@@ -24,6 +24,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
 
 /**
  * Encoding of the coordinators' records in the topic {@code __groups}. Keys have a fixed layout,
@@ -112,6 +114,7 @@ final class GroupRecords {
                 StoredGroup.newBuilder()
                         .setKind(entry.kind())
                         .addAllKnownTopics(entry.knownTopics())
+                        .putAllUnreadSinceMs(entry.unreadSinceMs())
                         .setUnknownFields(KeptFields.of(entry.unknown()));
         entry.idleSinceMs().ifPresent(stored::setIdleSinceMs);
         entry.lease().map(GroupRecords::stored).ifPresent(stored::setLease);
@@ -191,12 +194,20 @@ final class GroupRecords {
     }
 
     private static GroupEntry entry(StoredGroup stored) {
+        List<String> names = List.copyOf(stored.getKnownTopicsList());
+        PSortedMap<String, Long> unreadSinceMs = TreePMap.empty();
+        for (String name : names) { // so that each name is in memory once (G18)
+            if (stored.containsUnreadSinceMs(name)) {
+                unreadSinceMs = unreadSinceMs.plus(name, stored.getUnreadSinceMsOrThrow(name));
+            }
+        }
         return new GroupEntry(
                 stored.getKind(),
                 stored.hasIdleSinceMs()
                         ? OptionalLong.of(stored.getIdleSinceMs())
                         : OptionalLong.empty(),
-                List.copyOf(stored.getKnownTopicsList()),
+                names,
+                unreadSinceMs,
                 stored.hasLease() ? Optional.of(lease(stored.getLease())) : Optional.empty(),
                 KeptFields.of(stored.getUnknownFields()));
     }

@@ -39,6 +39,9 @@ final class Commits {
         } else {
             refusal = store(draft, groupId, progress);
         }
+        if (refusal.isEmpty()) {
+            Expiry.renew(draft, groupId, progress.partition());
+        }
         if (progress.grant() == 0) {
             draft.share(groupId, Roster.Share.NOW); // it may have had no position before
         }

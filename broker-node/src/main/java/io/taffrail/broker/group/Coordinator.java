@@ -45,7 +45,7 @@ public final class Coordinator {
         } else if (event instanceof Event.Delete delete) {
             return delete(draft, delete);
         } else if (event instanceof Event.DeletePositions delete) {
-            return Resets.delete(draft, delete);
+            return Deletions.delete(draft, delete);
         } else if (event instanceof Event.Transact transact) {
             return Transactions.decide(draft, transact);
         } else if (event instanceof Event.Resolve resolve) {

@@ -4,8 +4,11 @@ package io.taffrail.broker.group;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
+import org.pcollections.TreePMap;
 
 /**
  * Decisions that keep time without a coordinator out of every expiry (G13). A coordinator writes
@@ -28,11 +31,15 @@ public final class Downtime {
         GroupTable table = draft.table();
         LongUnaryOperator later =
                 usedMs -> Math.max(usedMs, Math.min(usedMs + byMs, draft.now().wallMs()));
-        for (String groupId : idleGroups(table).toList()) {
-            long sinceMs = later.applyAsLong(Timeouts.usedMs(table, groupId));
-            draft.put(
-                    groupId,
-                    table.group(groupId).orElseThrow().idleSince(OptionalLong.of(sinceMs)));
+        for (String groupId : expiringGroups(table).toList()) {
+            GroupEntry group = table.group(groupId).orElseThrow();
+            if (group.idleSinceMs().isPresent()) {
+                long sinceMs = later.applyAsLong(Timeouts.usedMs(table, groupId));
+                group = group.idleSince(OptionalLong.of(sinceMs));
+            }
+            SortedMap<String, Long> unread = new TreeMap<>(group.unreadSinceMs());
+            unread.replaceAll((topic, sinceMs) -> later.applyAsLong(sinceMs));
+            draft.put(groupId, group.unreadSince(TreePMap.from(unread)));
         }
         table.writers()
                 .all()
@@ -44,7 +51,7 @@ public final class Downtime {
 
     /** Returns a record that changes nothing. Every released build can read it. */
     private static Optional<GroupRecord> anyThatExpires(GroupTable table) {
-        Optional<String> groupId = idleGroups(table).findFirst();
+        Optional<String> groupId = expiringGroups(table).findFirst();
         if (groupId.isPresent()) {
             return Optional.of(new GroupRecord.OfGroup(groupId.get(), table.group(groupId.get())));
         }
@@ -53,12 +60,13 @@ public final class Downtime {
                 .map(id -> new GroupRecord.OfWriter(id, table.writers().find(id)));
     }
 
-    private static Stream<String> idleGroups(GroupTable table) {
+    private static Stream<String> expiringGroups(GroupTable table) {
         return table.groupIds().stream()
-                .filter(groupId -> table.group(groupId).filter(Downtime::isIdle).isPresent());
+                .filter(groupId -> table.group(groupId).filter(Downtime::canExpire).isPresent());
     }
 
-    private static boolean isIdle(GroupEntry group) {
-        return group.isSupported() && group.idleSinceMs().isPresent();
+    private static boolean canExpire(GroupEntry group) {
+        return group.isSupported()
+                && (group.idleSinceMs().isPresent() || !group.unreadSinceMs().isEmpty());
     }
 }

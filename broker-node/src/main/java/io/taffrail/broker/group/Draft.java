@@ -6,7 +6,6 @@ import static io.taffrail.model.Invariants.check;
 import io.taffrail.broker.group.CoordinatorState.Seat;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -209,6 +208,10 @@ final class Draft {
         return renewals;
     }
 
+    Optional<LeaseReport> report(String groupId) {
+        return Optional.ofNullable(renewals.get(groupId)).map(Renewal::report);
+    }
+
     long leaseBytes(String groupId) {
         return renewals.containsKey(groupId) ? renewals.get(groupId).bytes() : 0;
     }
@@ -242,6 +245,13 @@ final class Draft {
     /** Returns whether this broker knows a partition. */
     boolean exists(PartitionId partition) {
         return metadata.partition(partition.topicId(), partition.partition()).isPresent();
+    }
+
+    /**
+     * Returns the name of a partition's topic, or an empty text if this broker does not know it.
+     */
+    String topicName(PartitionId partition) {
+        return metadata.topic(partition.topicId()).map(topic -> topic.topic().name()).orElse("");
     }
 
     void metadata(MetadataImage newer) {
@@ -279,11 +289,7 @@ final class Draft {
 
     /** Returns the form in which members receive a partition. */
     Progress progress(PartitionId partition, Claim claim) {
-        String topic =
-                metadata.topic(partition.topicId())
-                        .map(TopicImage::topic)
-                        .map(t -> t.name())
-                        .orElse("");
-        return new Progress(topic, partition, claim.grant(), claim.position(), claim.metadata());
+        return new Progress(
+                topicName(partition), partition, claim.grant(), claim.position(), claim.metadata());
     }
 }

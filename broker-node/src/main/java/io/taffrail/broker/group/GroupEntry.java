@@ -1,22 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
 
 /**
  * Stored state of a group, apart from its partitions.
  *
  * @param kind number of the group's kind; see {@link #CONSUMER}
- * @param idleSinceMs time since which the group has no members, or empty if it has some
+ * @param idleSinceMs time since which the group is unused, or empty if it has members
  * @param knownTopics names of topics that the group has read or waited for, in ascending order (G7)
+ * @param unreadSinceMs time since which the group does not read some of these topics (G13)
  * @param lease present lease (G19)
  */
 public record GroupEntry(
         int kind,
         OptionalLong idleSinceMs,
         List<String> knownTopics,
+        PSortedMap<String, Long> unreadSinceMs,
         Optional<GroupLease> lease,
         UnknownFields unknown) {
     /** Kind whose partitions have one owner at a time. */
@@ -24,7 +29,12 @@ public record GroupEntry(
 
     static GroupEntry created(OptionalLong idleSinceMs) {
         return new GroupEntry(
-                CONSUMER, idleSinceMs, List.of(), Optional.empty(), UnknownFields.NONE);
+                CONSUMER,
+                idleSinceMs,
+                List.of(),
+                TreePMap.empty(),
+                Optional.empty(),
+                UnknownFields.NONE);
     }
 
     /** Returns whether this build can serve the group. */
@@ -33,19 +43,39 @@ public record GroupEntry(
     }
 
     GroupEntry idleSince(OptionalLong timeMs) {
-        return new GroupEntry(kind, timeMs, knownTopics, lease, unknown);
+        return new GroupEntry(kind, timeMs, knownTopics, unreadSinceMs, lease, unknown);
     }
 
     GroupEntry knowing(List<String> topics) {
-        return new GroupEntry(kind, idleSinceMs, topics, lease, unknown);
+        List<String> forgotten =
+                unreadSinceMs.keySet().stream()
+                        .filter(topic -> Collections.binarySearch(topics, topic) < 0)
+                        .toList();
+        return new GroupEntry(
+                kind, idleSinceMs, topics, unreadSinceMs.minusAll(forgotten), lease, unknown);
+    }
+
+    GroupEntry unreadSince(PSortedMap<String, Long> timesMs) {
+        return new GroupEntry(kind, idleSinceMs, knownTopics, timesMs, lease, unknown);
     }
 
     GroupEntry leased(GroupLease taken) {
-        return new GroupEntry(kind, OptionalLong.empty(), knownTopics, Optional.of(taken), unknown);
+        return new GroupEntry(
+                kind,
+                OptionalLong.empty(),
+                knownTopics,
+                unreadSinceMs,
+                Optional.of(taken),
+                unknown);
     }
 
     GroupEntry releasedAt(long timeMs) {
         return new GroupEntry(
-                kind, OptionalLong.of(timeMs), knownTopics, Optional.empty(), unknown);
+                kind,
+                OptionalLong.of(timeMs),
+                knownTopics,
+                unreadSinceMs,
+                Optional.empty(),
+                unknown);
     }
 }

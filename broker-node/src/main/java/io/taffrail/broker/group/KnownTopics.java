@@ -27,7 +27,8 @@ final class KnownTopics {
 
     /**
      * Stores the topics that the group reads, those that it waits for, and those that it knew
-     * before. If they are too many, they count in this order.
+     * before. If they are too many, they count in this order. Also notes which of them are unread
+     * (G13).
      */
     static void store(Draft draft, String groupId) {
         Optional<GroupEntry> group = draft.table().group(groupId).filter(GroupEntry::isSupported);
@@ -49,5 +50,18 @@ final class KnownTopics {
         if (Growth.ofStored(draft, groupId, growth).isEmpty()) {
             draft.put(groupId, knowing);
         }
+        Expiry.noteUnread(draft, groupId);
+    }
+
+    /** Removes names, so that these topics no longer count for lag and resets (G9). */
+    static void forget(Draft draft, String groupId, Set<String> topics) {
+        GroupEntry group = draft.table().group(groupId).orElseThrow();
+        draft.put(
+                groupId,
+                group.knowing(
+                        group.knownTopics().stream()
+                                .filter(name -> !topics.contains(name))
+                                .toList()));
+        draft.topicsChanged(groupId); // other names may have room now
     }
 }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
- * View of a leased group that its holder sends with each renewal. No decision depends on it.
+ * View of a leased group that its holder sends with each renewal.
  *
  * @param memberCount number of members, also if there was no room for {@code members} (G18)
  */
@@ -20,6 +23,16 @@ public record LeaseReport(
     /** Returns the report that a new coordinator assumes until the next renewal. */
     static LeaseReport unknown(GroupLease lease) {
         return new LeaseReport(lease.protocol(), true, 0, List.of());
+    }
+
+    /**
+     * Returns the topics that the members read, or empty if the report does not show them: during a
+     * rebalance, without room for the members, or with assignments that only they understand.
+     */
+    Optional<Set<String>> topics() {
+        Set<String> topics = new HashSet<>();
+        members.forEach(member -> member.owned().forEach(owned -> topics.add(owned.topic())));
+        return rebalancing || topics.isEmpty() ? Optional.empty() : Optional.of(topics);
     }
 
     LeaseReport withoutMembers() {

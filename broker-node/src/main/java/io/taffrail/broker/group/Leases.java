@@ -114,13 +114,17 @@ final class Leases {
         return new Reply.Leased(lease.number(), draft.timeouts().leaseMs(), handover);
     }
 
-    /** Renews a lease, also if there is no room for its members, which are only shown. */
+    /** Renews a lease, also if there is no room for its members. */
     private static void renew(Draft draft, String groupId, LeaseReport report, long timeoutMs) {
         Renewal renewal = Renewal.of(report, draft.now(), timeoutMs);
         if (Growth.ofLease(draft, groupId, renewal.bytes()).isPresent()) {
             renewal = Renewal.of(report.withoutMembers(), draft.now(), timeoutMs);
         }
+        boolean hasChanged = !draft.report(groupId).equals(Optional.of(renewal.report()));
         draft.put(groupId, renewal);
+        if (hasChanged) {
+            Expiry.noteUnread(draft, groupId);
+        }
     }
 
     /** Fences the holders that have not renewed in time. */

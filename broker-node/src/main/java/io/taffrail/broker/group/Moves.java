@@ -77,6 +77,7 @@ final class Moves {
                     event.groupId(),
                     to.partition(),
                     claim.committed(to.position(), to.metadata(), nowMs));
+            Expiry.renew(draft, event.groupId(), to.partition());
             if (before.filter(Claim::hasPosition).isEmpty()) {
                 draft.share(event.groupId(), Roster.Share.SOON);
             }

@@ -44,6 +44,9 @@ public sealed interface Reply {
     /**
      * Groups that were deleted, and the number of open writers that were ended, because they were
      * idle.
+     *
+     * @param unreadTopics topics whose positions were deleted, by group id
      */
-    record Expired(List<String> groupIds, int writers) implements Reply {}
+    record Expired(List<String> groupIds, Map<String, List<String>> unreadTopics, int writers)
+            implements Reply {}
 }

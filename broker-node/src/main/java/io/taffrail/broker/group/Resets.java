@@ -45,37 +45,9 @@ final class Resets {
                             (partition, to) ->
                                     moved.put(partition, moved(draft, groupId, partition, to)));
             move(draft, groupId, moved);
+            moved.keySet().forEach(partition -> Expiry.renew(draft, groupId, partition));
         }
         return new Reply.Reset(before);
-    }
-
-    static Reply delete(Draft draft, Event.DeletePositions event) {
-        String groupId = event.groupId();
-        if (draft.table().group(groupId).isEmpty()) {
-            return new Reply.Refused(Coordinator.unknown(groupId));
-        }
-        if (!draft.roster(groupId).members().isEmpty()) {
-            return new Reply.Refused(
-                    LogFailure.of(
-                            LogError.GROUP_NOT_EMPTY,
-                            "group %s has members: stop them first".formatted(groupId)));
-        }
-        Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId)
-                        .or(() -> Leases.refusalOfChange(draft, groupId, event.lease()));
-        if (refusal.isPresent()) {
-            return new Reply.Refused(refusal.get());
-        }
-        for (var named : event.partitions().entrySet()) {
-            for (int number : named.getValue()) {
-                draft.metadata()
-                        .topic(named.getKey())
-                        .map(topic -> new PartitionId(topic.topic().topicId(), number))
-                        .filter(partition -> draft.table().claim(groupId, partition).isPresent())
-                        .ifPresent(partition -> draft.delete(groupId, partition));
-            }
-        }
-        return new Reply.Done();
     }
 
     private static Claim moved(Draft draft, String groupId, PartitionId partition, LogPosition to) {

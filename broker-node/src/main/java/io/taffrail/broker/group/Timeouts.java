@@ -5,8 +5,10 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** Decisions that follow from the passing of time (G4, G13). */
 final class Timeouts {
@@ -29,15 +31,21 @@ final class Timeouts {
     private static Reply cleanUpAll(Draft draft) {
         int writers = Writers.cleanUp(draft);
         List<String> expired = new ArrayList<>();
+        Map<String, List<String>> unread = new TreeMap<>();
         for (String groupId : List.copyOf(draft.table().groupIds())) {
             boolean existed = draft.table().group(groupId).isPresent();
             cleanUp(draft, groupId);
             if (existed && draft.table().group(groupId).isEmpty()) {
                 expired.add(groupId);
+            } else if (draft.table().group(groupId).filter(GroupEntry::isSupported).isPresent()) {
+                List<String> topics = Expiry.deleteUnread(draft, groupId);
+                if (!topics.isEmpty()) {
+                    unread.put(groupId, topics);
+                }
             }
         }
         List.copyOf(draft.groupsWithMembers()).forEach(groupId -> seekMissing(draft, groupId));
-        return new Reply.Expired(expired, writers);
+        return new Reply.Expired(expired, unread, writers);
     }
 
     /**
@@ -95,9 +103,7 @@ final class Timeouts {
             draft.put(groupId, group.get().idleSince(OptionalLong.of(draft.now().wallMs())));
             return;
         }
-        long usedMs = usedMs(draft.table(), groupId);
-        OptionalLong wallMs = draft.now().soundWallMs();
-        if (wallMs.isPresent() && wallMs.getAsLong() - usedMs > draft.timeouts().expiryMs()) {
+        if (Expiry.isOver(draft, usedMs(draft.table(), groupId))) {
             draft.delete(groupId);
         }
     }

@@ -23,6 +23,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
 
 class GroupRecordsTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(1, 2), 3);
@@ -60,6 +61,7 @@ class GroupRecordsTest {
                                         1,
                                         OptionalLong.of(7),
                                         List.of("orders"),
+                                        TreePMap.singleton("orders", 5L),
                                         Optional.of(
                                                 new GroupLease(
                                                         1L << 32,

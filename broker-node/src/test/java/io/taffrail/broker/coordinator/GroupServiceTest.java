@@ -83,6 +83,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -98,6 +99,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pcollections.TreePMap;
 
 /** Coordinator of a group on a real log, whose commits the test controls. */
 class GroupServiceTest {
@@ -208,6 +210,7 @@ class GroupServiceTest {
                         GroupEntry.CONSUMER,
                         OptionalLong.empty(),
                         List.of(),
+                        TreePMap.empty(),
                         Optional.empty(),
                         UnknownFields.NONE);
         lead(
@@ -449,17 +452,21 @@ class GroupServiceTest {
                 groups.commit(
                         commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
                         Optional.empty()));
-        awaitLag(8);
+        awaitLag(8, 10);
         logs.start = 6;
-        awaitLag(4);
+        awaitLag(4, 4);
         logs.compacted = 4;
-        awaitLag(0);
+        awaitLag(0, 0);
     }
 
-    private void awaitLag(long records) throws InterruptedException {
-        var expected = List.of(new GroupFigures.Lag(GROUP, TOPIC, 0, records));
+    private void awaitLag(long records, long withoutPosition) throws InterruptedException {
+        var expected =
+                Set.of(
+                        new GroupFigures.Lag(GROUP, TOPIC, 0, records),
+                        new GroupFigures.Lag(GROUP, TOPIC, 1, withoutPosition));
         Eventually.until(
-                "lag " + records, () -> service.figures().latest().lags().equals(expected));
+                "lag " + records,
+                () -> Set.copyOf(service.figures().latest().lags()).equals(expected));
     }
 
     @Test
@@ -679,6 +686,7 @@ class GroupServiceTest {
                 .containsExactly("m", "m");
         assertThat(described.getPartitions(0).getLagRecords()).isEqualTo(6);
         assertThat(described.getPartitions(1).getPosition().hasPosition()).isFalse();
+        assertThat(described.getPartitions(1).getLagRecords()).isEqualTo(10);
         assertThat(describe(stub, true).getPartitions(0))
                 .isEqualTo(
                         described.getPartitions(0).toBuilder()
@@ -693,7 +701,7 @@ class GroupServiceTest {
         assertThat(described.getMembersList()).isEmpty();
         assertThat(described.getPartitionsList())
                 .extracting(GroupPartition::getMemberId)
-                .containsExactly("");
+                .containsExactly("", "");
         assertThat(used("members")).isZero();
     }
 
@@ -795,6 +803,7 @@ class GroupServiceTest {
                         GroupEntry.CONSUMER,
                         OptionalLong.of(0),
                         List.of(),
+                        TreePMap.empty(),
                         Optional.empty(),
                         UnknownFields.NONE);
         restartWith(new GroupRecord.OfGroup("idle", Optional.of(idle)));
@@ -804,7 +813,7 @@ class GroupServiceTest {
                         commitWithEpoch(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
                         Optional.empty()));
 
-        GroupLog.Content stored = GroupLog.read(leader, leader.logEndOffset(), new NoQueues());
+        GroupLog.Content stored = GroupLog.read(leader, leader.logEndOffset(), NoQueues::new);
         assertThat(stored.writtenMs()).isGreaterThanOrEqualTo(startMs);
         assertThat(stored.table().group("idle").orElseThrow().idleSinceMs().orElseThrow())
                 .isGreaterThanOrEqualTo(startMs);
@@ -824,7 +833,7 @@ class GroupServiceTest {
         long formerId = WriterIds.of(0, 0, 1);
         restartWith(new GroupRecord.OfWriter(formerId, Optional.of(former)));
         assertThat(
-                        GroupLog.read(leader, 1, new NoQueues())
+                        GroupLog.read(leader, 1, NoQueues::new)
                                 .table()
                                 .writers()
                                 .find(formerId)

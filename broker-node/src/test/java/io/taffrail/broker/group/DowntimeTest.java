@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Expiry counts only the time in which a coordinator ran (G13). */
@@ -28,17 +29,17 @@ class DowntimeTest {
     @Test
     void groupsAndWritersKeepTheTimeThatTheyHadLeft() {
         use();
-        assertThat(run(5)).isEqualTo(new Reply.Expired(List.of(), 0));
+        assertThat(run(5)).isEqualTo(new Reply.Expired(List.of(), Map.of(), 0));
         long downMs = Duration.ofDays(35).toMillis();
         group.wallMs += downMs;
         group.failOver();
         group.decide(new Event.Running(downMs));
         group.failOver();
 
-        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), 0));
-        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), 1));
-        assertThat(run(22)).isEqualTo(new Reply.Expired(List.of(), 0));
-        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(GROUP), 0));
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), Map.of(), 0));
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(), Map.of(), 1));
+        assertThat(run(22)).isEqualTo(new Reply.Expired(List.of(), Map.of(), 0));
+        assertThat(run(1)).isEqualTo(new Reply.Expired(List.of(GROUP), Map.of(), 0));
     }
 
     @Test

@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
 
 /** Tests of new coordinators, and of groups that expire (G5, G13). */
 class GroupFailoverTest {
@@ -125,6 +126,7 @@ class GroupFailoverTest {
                                         9,
                                         OptionalLong.empty(),
                                         List.of(),
+                                        TreePMap.empty(),
                                         Optional.empty(),
                                         UnknownFields.NONE))));
         group.failOver();

@@ -5,11 +5,14 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.topic.TopicName;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code taffrail group delete}. */
@@ -27,6 +30,14 @@ final class DeleteCommand implements Callable<Integer> {
     @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
     private String groupId;
 
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            converter = TopicName.class,
+            description =
+                    "Delete only the group's positions in this topic. Members that do not read it may run.")
+    private Optional<String> topic = Optional.empty();
+
     DeleteCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -34,11 +45,23 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        connection.ask(admin -> admin.deleteGroup(groupId));
+        connection.ask(
+                admin ->
+                        topic.isPresent()
+                                ? admin.deleteGroupOffsets(groupId, topic.get())
+                                : admin.deleteGroup(groupId));
         if (output.json()) {
-            JsonLines.print(streams.out(), json -> json.writeStringField("groupId", groupId));
+            JsonLines.print(
+                    streams.out(),
+                    json -> {
+                        json.writeStringField("groupId", groupId);
+                        if (topic.isPresent()) {
+                            json.writeStringField("topic", topic.get());
+                        }
+                    });
         }
-        streams.err().println("deleted the group '" + groupId + "'");
+        String part = topic.map(name -> "the positions in topic '" + name + "' of ").orElse("");
+        streams.err().println("deleted " + part + "the group '" + groupId + "'");
         return ExitCode.OK;
     }
 }

@@ -23,6 +23,7 @@ import picocli.CommandLine.Parameters;
                     + " from there to the end, without those that retention or trimming deleted."
                     + " LAG TIME is the age of the first of them. Both"
                     + " are ? if the partition's leader does not answer."
+                    + " Where the group has no position yet, OFFSET is - and all records count."
         })
 final class DescribeCommand implements Callable<Integer> {
     private final Streams streams;

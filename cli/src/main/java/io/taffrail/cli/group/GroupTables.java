@@ -101,13 +101,12 @@ final class GroupTables {
         }
         Table partitions = new Table("TOPIC", "PARTITION", "OFFSET", "LAG", "LAG TIME", "OWNER");
         for (GroupProgress partition : described.partitions()) {
-            boolean uncommitted = isLeased(group) && !partition.hasOffset();
             partitions.row(
                     partition.partition().topic(),
                     partition.partition().partition(),
-                    uncommitted ? "" : partition.offset(),
-                    uncommitted ? "" : records(partition.lagRecords()),
-                    uncommitted ? "" : time(partition.lagTime()),
+                    partition.hasOffset() ? partition.offset() : "",
+                    records(partition.lagRecords()),
+                    time(partition.lagTime()),
                     partition.memberId());
         }
         partitions.writeTo(out);

@@ -82,6 +82,7 @@ class LeasedGroupCommandsTest {
                     .setOffset(7);
             group.addPartitionsBuilder()
                     .setMemberId("m\t1")
+                    .setLagRecords(5)
                     .getPositionBuilder()
                     .setTopic("orders")
                     .setPartition(1);
@@ -133,6 +134,6 @@ class LeasedGroupCommandsTest {
                 .startsWith(
                         "group billing: stable, 1 members, leased to gateway-1 (protocol a\\nb)")
                 .contains("m\\t1 - - yes")
-                .endsWith("orders 0 7 2 ? m\\t1", "orders 1 - - - m\\t1");
+                .endsWith("orders 0 7 2 ? m\\t1", "orders 1 - 5 ? m\\t1");
     }
 }

@@ -299,6 +299,15 @@ public interface Admin {
     }
 
     /**
+     * Deletes the positions of a consumer group in one topic, which then no longer counts for its
+     * lag. Members that read other topics may run. Fails with GROUP_NOT_EMPTY while a member reads
+     * this one, with UNKNOWN_TOPIC if it is not among the group's topics, and with UNKNOWN_GROUP.
+     */
+    default CompletableFuture<Void> deleteGroupOffsets(String groupId, String topic) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
      * Raises the cluster's feature level to the newest one, after all nodes were upgraded. Older
      * software can no longer join the cluster afterwards. Fails with NODE_TOO_OLD while a node does
      * not support the new level. Succeeds if the level is in effect already.

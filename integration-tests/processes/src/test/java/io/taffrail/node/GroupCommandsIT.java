@@ -113,4 +113,24 @@ class GroupCommandsIT {
             }
         }
     }
+
+    @Test
+    void lagAndResetCoverNewPartitionsUntilThePositionsAreDeleted() throws IOException {
+        run("topic create regrown --partitions 1");
+        run("group reset regrown --topic regrown --to latest");
+        run("topic alter regrown --partitions 2");
+        run("produce regrown --partition 1 --message a --message b");
+
+        assertThat(run("group describe regrown")).containsPattern("regrown +1 +- +2 ");
+        assertThat(run("group list --lag --prefix regrown -o json"))
+                .contains("\"lagRecords\":\"2\"");
+        assertThat(run("group reset regrown --to latest")).containsPattern("regrown +1 +0 +2\n");
+        assertThat(taffrail.runHere("group", "delete", "regrown", "--topic", "").exitCode())
+                .isEqualTo(2);
+        assertThat(run("group delete regrown --topic regrown -o json"))
+                .contains("\"topic\":\"regrown\"");
+        assertThat(run("group describe regrown")).doesNotContain("\nregrown");
+        assertThat(taffrail.runHere("group", "delete", "regrown", "--topic", "regrown").err())
+                .contains("has no positions in topic 'regrown'");
+    }
 }

@@ -104,6 +104,9 @@ public final class FeatureLevel {
      */
     public static final int ENDING_MOVES = 5;
 
+    /** Level at which a group's positions expire in topics that it no longer reads (G13). */
+    public static final int UNREAD_TOPICS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

@@ -73,20 +73,13 @@ final class GroupDescriptions {
                 || reported(state, groupId).stream()
                         .flatMap(member -> member.owned().stream())
                         .anyMatch(owned -> owned.topic().equals(topic))
-                || positions(state, groupId, topic::equals).findAny().isPresent();
+                || CoveredPartitions.of(state, groupId, topic::equals).count() > 0;
     }
 
-    /** Returns the partitions of some topics in which a group has a position, without lag. */
+    /** Returns the partitions of a group in some topics, without lag. */
     static Stream<GroupPartition> positions(
             CoordinatorState state, String groupId, Predicate<String> topics) {
-        return state.table().claims(groupId).entrySet().stream()
-                .filter(claim -> claim.getValue().hasPosition())
-                .map(Map.Entry::getKey)
-                .filter(
-                        partition -> {
-                            String topic = topicName(state, partition);
-                            return !topic.isEmpty() && topics.test(topic);
-                        })
+        return CoveredPartitions.of(state, groupId, topics).stream()
                 .map(partition -> toProto(state, groupId, partition, Optional.empty()));
     }
 
@@ -173,7 +166,7 @@ final class GroupDescriptions {
     }
 
     /** Returns the name of a topic, or an empty text if it was deleted. */
-    private static String topicName(CoordinatorState state, PartitionId partition) {
+    static String topicName(CoordinatorState state, PartitionId partition) {
         return state.metadata()
                 .topic(partition.topicId())
                 .map(TopicImage::topic)
@@ -202,7 +195,11 @@ final class GroupDescriptions {
         }
         Map<PartitionId, String> owners = reportedOwners(state, groupId);
         TreeMap<String, PartitionId> partitions = new TreeMap<>();
-        Stream.concat(state.table().claims(groupId).keySet().stream(), owners.keySet().stream())
+        // Stored partitions too, because this broker's metadata may lack the newest ones (G10).
+        Stream.concat(
+                        state.table().claims(groupId).keySet().stream(),
+                        CoveredPartitions.of(state, groupId, any -> true).stream())
+                .distinct()
                 .forEach(
                         partition -> {
                             String topic = topicName(state, partition);

@@ -7,14 +7,14 @@ import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
 import io.taffrail.broker.coordinator.calls.GroupLag.Asked;
 import io.taffrail.broker.coordinator.calls.GroupLag.Backlog;
+import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.PartitionId;
-import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -53,7 +53,7 @@ public final class GroupFigures {
     /** Lag of a group in a partition. */
     public record Lag(String groupId, String topic, int partition, long records) {}
 
-    /** Committed offset of a group in a partition. */
+    /** Committed offset of a group in a partition, or 0 if it has none (G9). */
     private record Committed(
             String groupId, String topic, PartitionId partition, long offset, OptionalInt epoch) {}
 
@@ -120,9 +120,11 @@ public final class GroupFigures {
             for (String groupId : state.table().groupIds()) {
                 groups += state.table().group(groupId).isPresent() ? 1 : 0;
                 members += state.memberCount(groupId);
-                List<Committed> committed = committed(state, groupId);
-                positions += committed.size();
-                committed.stream().limit((long) ASKED - asked.size()).forEach(asked::add);
+                CoveredPartitions covered = CoveredPartitions.of(state, groupId, any -> true);
+                positions += covered.count();
+                covered.stream()
+                        .limit((long) ASKED - asked.size())
+                        .forEach(partition -> asked.add(committed(state, groupId, partition)));
             }
         }
         Snapshot counted = new Snapshot(groups, members, List.of(), positions);
@@ -136,21 +138,20 @@ public final class GroupFigures {
                                         counted.unlisted() - lags.size()));
     }
 
-    private static List<Committed> committed(CoordinatorState state, String groupId) {
-        List<Committed> committed = new ArrayList<>();
-        for (var claim : state.table().claims(groupId).entrySet()) {
-            Optional<TopicImage> topic = state.metadata().topic(claim.getKey().topicId());
-            if (topic.isPresent() && claim.getValue().hasPosition()) {
-                committed.add(
-                        new Committed(
-                                groupId,
-                                topic.get().topic().name(),
-                                claim.getKey(),
-                                claim.getValue().position().offset(),
-                                claim.getValue().position().leaderEpoch()));
-            }
-        }
-        return committed;
+    private static Committed committed(
+            CoordinatorState state, String groupId, PartitionId partition) {
+        LogPosition position =
+                state.table()
+                        .claim(groupId, partition)
+                        .filter(Claim::hasPosition)
+                        .map(Claim::position)
+                        .orElse(new LogPosition(0, OptionalInt.empty()));
+        return new Committed(
+                groupId,
+                GroupDescriptions.topicName(state, partition),
+                partition,
+                position.offset(),
+                position.leaderEpoch());
     }
 
     /**

@@ -183,8 +183,7 @@ final class GroupLag {
                             DescribeGroupResponse.Builder response = described.toBuilder();
                             for (GroupPartition.Builder partition :
                                     response.getPartitionsBuilderList()) {
-                                asked(partition.getPosition())
-                                        .map(resumed::get)
+                                Optional.ofNullable(resumed.get(asked(partition.getPosition())))
                                         .ifPresent(partition::setResumePosition);
                             }
                             return response.build();
@@ -193,20 +192,17 @@ final class GroupLag {
 
     private static List<Asked> positionsIn(DescribeGroupResponse described) {
         return described.getPartitionsList().stream()
-                .flatMap(each -> asked(each.getPosition()).stream())
+                .map(each -> asked(each.getPosition()))
                 .toList();
     }
 
-    private static Optional<Asked> asked(GroupPosition position) {
+    /** Counts from offset 0 if the group has no position, so from the start of the log (G9). */
+    private static Asked asked(GroupPosition position) {
         long offset = position.getPosition().getOffset();
-        return position.hasPosition()
-                ? Optional.of(
-                        new Asked(
-                                offset,
-                                PositionTranslator.toModel(position.getPosition()).leaderEpoch(),
-                                Question.record(
-                                        GroupTranslator.toModel(position).partition(), offset)))
-                : Optional.empty();
+        return new Asked(
+                offset,
+                PositionTranslator.toModel(position.getPosition()).leaderEpoch(),
+                Question.record(GroupTranslator.toModel(position).partition(), offset));
     }
 
     /** Adds the times of the records that are not readable yet. */
@@ -239,8 +235,7 @@ final class GroupLag {
             DescribeGroupResponse described, Map<Asked, Backlog> backlogs) {
         DescribeGroupResponse.Builder response = described.toBuilder();
         for (GroupPartition.Builder partition : response.getPartitionsBuilderList()) {
-            asked(partition.getPosition())
-                    .map(backlogs::get)
+            Optional.ofNullable(backlogs.get(asked(partition.getPosition())))
                     .ifPresent(backlog -> add(partition, backlog));
         }
         return response.build();

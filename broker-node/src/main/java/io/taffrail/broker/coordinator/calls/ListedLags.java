@@ -43,10 +43,7 @@ final class ListedLags {
                 .forEach(
                         group -> {
                             int count =
-                                    (int)
-                                            GroupDescriptions.positions(
-                                                            state, group.getGroupId(), topics)
-                                                    .count();
+                                    CoveredPartitions.of(state, group.getGroupId(), topics).count();
                             group.getLagBuilder()
                                     .setPartitionCount(count)
                                     .setUnknownPartitionCount(count);

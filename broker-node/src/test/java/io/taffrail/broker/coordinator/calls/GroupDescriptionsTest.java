@@ -16,14 +16,21 @@ import io.taffrail.broker.group.GroupTable;
 import io.taffrail.broker.group.GroupTimeouts;
 import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Room;
 import io.taffrail.broker.group.Terms;
 import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.broker.testing.SampleCluster;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -116,6 +123,34 @@ class GroupDescriptionsTest {
                         GroupState.GROUP_STATE_STABLE,
                         GroupState.GROUP_STATE_REBALANCING,
                         GroupState.GROUP_STATE_STABLE);
+    }
+
+    @Test
+    void aStoppedGroupCoversAllPartitionsOfATopicThatIsCreatedAgain() {
+        MetadataImage image =
+                state.metadata()
+                        .apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_NAMES));
+        TopicId orders = SampleCluster.topicId("orders");
+        var start = Map.of(new PartitionId(orders, 0), new LogPosition(5, OptionalInt.empty()));
+        CoordinatorState stopped = after(state, 0, new Event.MetadataChanged(image, true));
+        stopped = after(stopped, 0, new Event.Reset("audit", start, false));
+        assertThat(GroupDescriptions.positions(stopped, "audit", any -> true))
+                .extracting(each -> each.getPosition().hasPosition())
+                .containsExactly(true, false);
+
+        image = image.apply(new MetadataChange.TopicDeleted(orders));
+        stopped = after(stopped, 0, new Event.MetadataChanged(image, true));
+        image = SampleCluster.withTopic(image, "orders", 3, 1);
+        stopped = after(stopped, 0, new Event.MetadataChanged(image, true));
+
+        var describe = DescribeGroupRequest.newBuilder().setGroupId("audit").build();
+        assertThat(GroupDescriptions.describe(stopped, describe, ALL).getPartitionsList())
+                .hasSize(3)
+                .noneMatch(each -> each.getPosition().hasPosition());
+        var list = ListGroupsRequest.newBuilder().setTopic("orders").build();
+        assertThat(GroupDescriptions.list(stopped, list, ALL).getGroupsList())
+                .extracting(GroupSummary::getGroupId)
+                .contains("audit");
     }
 
     private static Event joins(long stream) {

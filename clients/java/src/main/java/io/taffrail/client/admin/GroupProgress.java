@@ -20,9 +20,8 @@ import java.util.OptionalLong;
  * @param lagTime age of the first uncommitted record, or zero if there is none; empty if the leader
  *     did not answer
  * @param commitTime time of the last commit that changed the position
- * @param hasOffset false if the group has no position yet, because its start is not known or
- *     because the owner in a leased group has not committed. Then {@code offset} is 0, and the lag
- *     is empty
+ * @param hasOffset false if the group has no position yet, for example in a new partition. Then
+ *     {@code offset} is 0, and the lag counts from the start of the log
  */
 public record GroupProgress(
         PartitionRef partition,

@@ -3,6 +3,7 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.DescribeGroupResponse;
@@ -243,5 +244,37 @@ public final class GroupCalls {
                         DeleteGroupRequest.newBuilder().setGroupId(groupId).build(),
                         "cannot delete consumer group '" + groupId + "'")
                 .thenApply(answer -> null);
+    }
+
+    CompletableFuture<Void> deleteOffsets(String groupId, String topic) {
+        return describe(groupId)
+                .thenCompose(
+                        group ->
+                                UnaryCall.write(
+                                        connection,
+                                        GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
+                                        deletion(group.value(), topic),
+                                        "cannot delete positions of consumer group '"
+                                                + groupId
+                                                + "'"))
+                .thenApply(answer -> null);
+    }
+
+    private static DeleteGroupOffsetsRequest deletion(GroupDescription group, String topic) {
+        var request = DeleteGroupOffsetsRequest.newBuilder().setGroupId(group.group().groupId());
+        for (GroupProgress each : group.partitions()) {
+            if (each.partition().topic().equals(topic)) {
+                request.addPartitionsBuilder()
+                        .setTopic(topic)
+                        .setPartition(each.partition().partition());
+            }
+        }
+        if (request.getPartitionsCount() == 0) {
+            throw TaffrailException.of(
+                    LogError.UNKNOWN_TOPIC,
+                    "consumer group '%s' has no positions in topic '%s', or you may not see them"
+                            .formatted(request.getGroupId(), topic));
+        }
+        return request.build();
     }
 }

@@ -283,6 +283,11 @@ public final class RemoteAdmin implements Admin {
     }
 
     @Override
+    public CompletableFuture<Void> deleteGroupOffsets(String groupId, String topic) {
+        return groups.deleteOffsets(groupId, topic);
+    }
+
+    @Override
     public CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly) {
         return controllers.finalizeFeatureLevel(validateOnly).thenApply(Reply::value);
     }
