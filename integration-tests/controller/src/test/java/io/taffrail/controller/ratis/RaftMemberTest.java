@@ -128,6 +128,26 @@ class RaftMemberTest {
     }
 
     @Test
+    void refusesASecondAddressOfANewcomer() throws Exception {
+        try (RaftMember member = start();
+                ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            GroupPeer self = member.changes().peers().get(0);
+            PeerName name = new PeerName(2, self.name().directoryId());
+            HostPort first = new HostPort("127.0.0.1", silent.getLocalPort());
+            HostPort second = new HostPort("localhost", silent.getLocalPort());
+            List<PeerName> from = List.of(self.name());
+            var unused =
+                    member.changes().change(from, List.of(self, new GroupPeer(name, first, first)));
+
+            var again =
+                    member.changes()
+                            .change(from, List.of(self, new GroupPeer(name, second, first)));
+
+            assertThatThrownBy(again::join).hasMessageContaining("the Raft address " + first);
+        }
+    }
+
+    @Test
     void startsFromASnapshotOnceTheLogBeforeItIsGone() throws Exception {
         ControllerSettings settings = TestSettings.alone(folder, 1, 50);
         ControllerState before;
