@@ -24,13 +24,14 @@ import org.slf4j.LoggerFactory;
  * name of that segment is durable too. Entries that are not copied need a round of {@link
  * GroupCommit}. Thread-safe; futures are completed without this object's lock.
  */
-final class JournalCopies implements Journal.Holder {
+final class JournalCopies {
     private static final Logger LOG = LoggerFactory.getLogger(JournalCopies.class);
 
     private final Journal journal;
     private final TopicPartition partition;
     private final GroupCommit groupCommit;
     private final Runnable onDurable;
+    private final Link link = new Link(this);
     private volatile long durableEndOffset;
 
     // Guarded by this
@@ -41,6 +42,24 @@ final class JournalCopies implements Journal.Holder {
     private boolean outrun; // appends came faster than copies, so rounds forced those again
     private long copiedEndOffset;
     private int releases;
+
+    /**
+     * Reference that the journal keeps until its next checkpoint. On a quiet broker that may take
+     * months, so a closed log must not stay in memory through it.
+     */
+    private static final class Link implements Journal.Holder {
+        private volatile Optional<JournalCopies> copies;
+
+        Link(JournalCopies copies) {
+            this.copies = Optional.of(copies);
+        }
+
+        @Override
+        public CompletableFuture<Void> force() {
+            return copies.map(JournalCopies::force)
+                    .orElseGet(() -> CompletableFuture.completedFuture(null));
+        }
+    }
 
     private final class Copy implements Journal.Request {
         final JournalRecord record;
@@ -142,7 +161,7 @@ final class JournalCopies implements Journal.Holder {
                                 log, active.baseOffset(), from, active.endOffset(), entries.flip()),
                         active);
         synchronized (this) {
-            if (segment == active && journal.add(this, copy)) {
+            if (segment == active && journal.add(link, copy)) {
                 pending.add(copy);
                 coveredPosition = Math.max(coveredPosition, end);
                 copiedEndOffset = active.endOffset();
@@ -233,8 +252,7 @@ final class JournalCopies implements Journal.Holder {
         return pending.isEmpty() ? Duration.ZERO : journal.outstanding();
     }
 
-    @Override
-    public synchronized CompletableFuture<Void> force() {
+    private synchronized CompletableFuture<Void> force() {
         int before = releases;
         return groupCommit
                 .whenDurable(copiedEndOffset)
@@ -247,6 +265,15 @@ final class JournalCopies implements Journal.Holder {
 
     private synchronized boolean wasReleasedSince(int before) {
         return releases != before;
+    }
+
+    /**
+     * Called when the log is closed. The journal must still hear of copies that were never forced.
+     */
+    synchronized void closed() {
+        if (copiedEndOffset <= groupCommit.durableEndOffset()) {
+            link.copies = Optional.empty();
+        }
     }
 
     /** Lets the journal free the records of this log without forcing it. */

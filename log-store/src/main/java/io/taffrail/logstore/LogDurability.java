@@ -312,11 +312,13 @@ final class LogDurability {
         segments.close(producers, groupCommit.durableEndOffset(), copies.isPresent());
         claims.closeAt(segments.endOffset());
         groupCommit.forced(segments.endOffset());
+        copies.ifPresent(JournalCopies::closed);
     }
 
     /** Fails all callers that wait, because the log was closed without an fsync. */
     void fail(IOException cause) {
         groupCommit.fail(cause);
         failCopies(cause);
+        copies.ifPresent(JournalCopies::closed);
     }
 }
