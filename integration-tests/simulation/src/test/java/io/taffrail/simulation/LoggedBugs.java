@@ -14,14 +14,14 @@ import org.slf4j.LoggerFactory;
  * Collects logged exceptions that only a bug can cause, which are all but those of disks and
  * networks. Silences the rest of the log meanwhile.
  */
-final class LoggedBugs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
+public final class LoggedBugs extends AppenderBase<ILoggingEvent> implements AutoCloseable {
     private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
     private final Logger own = (Logger) LoggerFactory.getLogger("io.taffrail");
     private final Level levelBefore = own.getLevel();
     private final boolean additiveBefore = own.isAdditive();
     private final List<String> bugs = new ArrayList<>();
 
-    LoggedBugs() {
+    public LoggedBugs() {
         setContext(root.getLoggerContext());
         own.setLevel(Level.WARN);
         own.setAdditive(false);
@@ -39,7 +39,7 @@ final class LoggedBugs extends AppenderBase<ILoggingEvent> implements AutoClosea
         }
     }
 
-    List<String> bugs() {
+    public List<String> bugs() {
         return bugs;
     }
 

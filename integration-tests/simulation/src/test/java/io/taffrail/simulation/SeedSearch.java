@@ -17,7 +17,7 @@ public final class SeedSearch {
      * Limit for whole clusters. A set-up that finds its bug in one run of five misses it once in
      * 800 searches, so give a bug that is rarer than that narrower faults, or a script.
      */
-    static final int CLUSTER_SEEDS = 30;
+    public static final int CLUSTER_SEEDS = 30;
 
     /**
      * Limit for whole clusters in the soak, whose random faults find some bugs once in 200 runs.

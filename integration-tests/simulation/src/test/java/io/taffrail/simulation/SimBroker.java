@@ -9,12 +9,16 @@ import io.taffrail.broker.node.Broker;
 import io.taffrail.broker.node.NodeEnvironment;
 import io.taffrail.broker.node.NodeExecutors;
 import io.taffrail.broker.node.NodeMetrics;
+import io.taffrail.broker.partition.LeaderState;
+import io.taffrail.broker.partition.LeadershipStart;
+import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.broker.storage.StoppedDirectory;
 import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.tier.TierPlan;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.Futures;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.testsupport.PowerCut;
@@ -28,13 +32,16 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** Broker with all parts of a real node, on a simulated disk. */
 public final class SimBroker extends SimNode {
-    static final Path DATA = Path.of("/data");
+    public static final Path DATA = Path.of("/data");
 
     private static final long RESERVE_BYTES = 1L << 20;
     private static final long JOURNAL_BYTES = 256 << 10; // small, so that it fills and wraps
@@ -54,7 +61,9 @@ public final class SimBroker extends SimNode {
     private final Optional<SimGroup> group;
     private final Optional<SimTiers> tiers;
     private final SimMachine machine;
-    private final NodeConfig config;
+    private final Map<String, String> ownSettings = new TreeMap<>();
+    private UnaryOperator<FileSystem> diskView;
+    private Supplier<ReplicaRules> rules;
     private Optional<Broker> broker = Optional.empty();
     private long uploadsHangUntilNanos;
     private boolean ready;
@@ -76,7 +85,10 @@ public final class SimBroker extends SimNode {
         this.invariants = invariants;
         this.disk = newDisk();
         this.machine = new SimMachine(world, bug);
-        this.config = config(controllers);
+        this.diskView = bug::onDisk;
+        this.rules = bug::rules;
+        tiers.ifPresent(any -> configure(SimTiers.BROKER_SETTINGS));
+        configure(usualSettings(controllers));
     }
 
     private SimulatedDisk newDisk() {
@@ -94,28 +106,40 @@ public final class SimBroker extends SimNode {
         return file.toString().endsWith(".log");
     }
 
-    private NodeConfig config(String controllers) {
+    private List<String> usualSettings(String controllers) {
+        return List.of(
+                "node.id=" + id(),
+                "roles=broker",
+                "rack=zone-" + id() % RACKS,
+                "data.dir=" + DATA,
+                "api.listen=" + host().address(),
+                "disk.reserve.bytes=" + RESERVE_BYTES,
+                "journal.bytes=" + JOURNAL_BYTES,
+                "replica.lag.ms=" + LAG_MS,
+                "scrub.interval.ms=500",
+                "checkpoint.interval.ms=2000",
+                "compaction.interval.ms=4000",
+                "controllers=" + controllers);
+    }
+
+    /** Adds or replaces settings, each written as {@code key=value}, for its next start. */
+    public void configure(List<String> lines) {
+        lines.forEach(line -> ownSettings.put(line.substring(0, line.indexOf('=')), line));
+    }
+
+    /** Puts a file system between its later processes and their disk. */
+    public void viewDiskThrough(UnaryOperator<FileSystem> view) {
+        diskView = view;
+    }
+
+    /** Lets its later processes lead with other state machines than those of the protocol. */
+    public void leadWith(Function<LeadershipStart, LeaderState> leaders) {
+        rules = () -> WrongRules.ofLeaders(leaders);
+    }
+
+    private NodeConfig config() {
         try {
-            return NodeConfig.load(
-                    Optional.empty(),
-                    Map.of(),
-                    Stream.concat(
-                                    tiers.stream()
-                                            .flatMap(any -> SimTiers.BROKER_SETTINGS.stream()),
-                                    Stream.of(
-                                            "node.id=" + id(),
-                                            "roles=broker",
-                                            "rack=zone-" + id() % RACKS,
-                                            "data.dir=" + DATA,
-                                            "api.listen=" + host().address(),
-                                            "disk.reserve.bytes=" + RESERVE_BYTES,
-                                            "journal.bytes=" + JOURNAL_BYTES,
-                                            "replica.lag.ms=" + LAG_MS,
-                                            "scrub.interval.ms=500",
-                                            "checkpoint.interval.ms=2000",
-                                            "compaction.interval.ms=4000",
-                                            "controllers=" + controllers))
-                            .toList());
+            return NodeConfig.load(Optional.empty(), Map.of(), List.copyOf(ownSettings.values()));
         } catch (ConfigException e) {
             throw new IllegalStateException(e);
         }
@@ -159,12 +183,12 @@ public final class SimBroker extends SimNode {
         started.endsWhen(own::isPowerOff);
         NodeEnvironment environment =
                 new NodeEnvironment(
-                        bug.onDisk(disk),
+                        diskView.apply(disk),
                         machine,
                         clock(),
                         world().network().channelsOf(host(), started),
                         ServingPath.COPIED,
-                        invariants.observed(bug.rules(), this),
+                        invariants.observed(rules.get(), this),
                         tiers.map(SimTiers::plan).orElseGet(TierPlan::new),
                         bug.images(),
                         group.map(present -> present.rules(this)).orElse(CoordinatorRules.PROTOCOL),
@@ -173,7 +197,7 @@ public final class SimBroker extends SimNode {
                                         .orElseGet(() -> settings.open(disk)));
         Broker made =
                 new Broker(
-                        config,
+                        config(),
                         host().address(),
                         environment,
                         open(environment),
@@ -314,7 +338,7 @@ public final class SimBroker extends SimNode {
     }
 
     /** Returns a counter of its present process. */
-    double count(String metric) {
+    public double count(String metric) {
         return meters.get(metric).meter().measure().iterator().next().getValue();
     }
 

@@ -116,7 +116,7 @@ public final class SimCluster {
         queue = options.queue().map(work -> new SimQueue(this, work));
     }
 
-    private static String listed(SimController controller) {
+    static String listed(SimController controller) {
         HostPort api = controller.host().address();
         return "%d@%s:%d:%d".formatted(controller.id(), api.host(), api.port() + 1, api.port());
     }

@@ -69,10 +69,17 @@ public final class SimWorld {
     /** Clocks of one machine. Its wall clock can be set. */
     public final class MachineClock implements Clock {
         private long stepMs;
+        private long leapNanos;
 
         /** Sets the wall clock forward or back. No time passes. */
         public void step(Duration by) {
             stepMs += by.toMillis();
+        }
+
+        /** Lets time pass on both clocks at once. Scheduled tasks do not come nearer. */
+        void leap(Duration by) {
+            step(by);
+            leapNanos += by.toNanos();
         }
 
         @Override
@@ -82,7 +89,7 @@ public final class SimWorld {
 
         @Override
         public long nanoTime() {
-            return scheduler.nanoTime();
+            return scheduler.nanoTime() + leapNanos;
         }
     }
 }

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation.age;
+
+/** Things that happen in the life of a cluster. Each begins and ends with all replicas in sync. */
+enum Episode {
+    QUIET_WEEKS,
+    CHANGED_SETTINGS,
+    LOWERED_BATCH_LIMIT,
+    STEADY_UPDATES,
+    ONLY_NEW_KEYS,
+    COMPACTION_ON_FULL_DISK,
+    FULL_FOLLOWER,
+    FULL_BROKER_BALANCED,
+    MOVE_DURING_COMPACTION,
+    MOVE_WITH_PAUSED_LEADER,
+    MOVE_OF_OLD_RECORDS,
+    CANCELLED_MOVE,
+    RESTLESS_HOUR,
+    BROKER_JOINS,
+    BROKER_LEAVES,
+    BROKERS_DIE,
+    BROKER_AWAY,
+    DISK_REPLACED;
+
+    void happen(AgeCluster cluster, Workload load, Operator operator) {
+        DataEpisodes data = new DataEpisodes(cluster, load, operator);
+        DiskEpisodes disks = new DiskEpisodes(cluster, load, operator);
+        MoveEpisodes moves = new MoveEpisodes(cluster, load, operator);
+        BrokerEpisodes brokers = new BrokerEpisodes(cluster, load, operator);
+        switch (this) {
+            case QUIET_WEEKS -> data.stayQuiet();
+            case CHANGED_SETTINGS -> data.changeSettings();
+            case LOWERED_BATCH_LIMIT -> data.lowerBatchLimit();
+            case STEADY_UPDATES -> data.updateSteadily();
+            case ONLY_NEW_KEYS -> data.addNewKeys();
+            case COMPACTION_ON_FULL_DISK -> disks.compactWithoutRoom();
+            case FULL_FOLLOWER -> disks.freeFullFollower();
+            case FULL_BROKER_BALANCED -> disks.balanceFullBroker();
+            case MOVE_DURING_COMPACTION -> moves.moveDuringCompaction();
+            case MOVE_WITH_PAUSED_LEADER -> moves.moveWithPausedLeader();
+            case MOVE_OF_OLD_RECORDS -> moves.moveOldRecords();
+            case CANCELLED_MOVE -> moves.moveAndCancel();
+            case RESTLESS_HOUR -> moves.moveBackAndForth();
+            case BROKER_JOINS -> brokers.join();
+            case BROKER_LEAVES -> brokers.leave();
+            case BROKERS_DIE -> brokers.die();
+            case BROKER_AWAY -> brokers.stayAway();
+            case DISK_REPLACED -> brokers.replaceDisk();
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation.age;
+
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.simulation.SimBroker;
+import java.util.Collections;
+import java.util.IntSummaryStatistics;
+import java.util.List;
+
+/** Checks of how each topic is spread over the running brokers. */
+record SpreadChecks(AgeCluster cluster) {
+    void checkAll() {
+        cluster.image().topicIdsByName().keySet().forEach(this::check);
+    }
+
+    void check(String topic) {
+        List<List<Integer>> assignments =
+                cluster.entriesOf(topic).stream().map(PartitionEntry::target).toList();
+        String what =
+                "difference between %s in %s %s".formatted(cluster.running(), topic, assignments);
+        cluster.findings()
+                .atMost(
+                        Violation.REPLICA_SPREAD,
+                        what,
+                        difference(assignments.stream().flatMap(List::stream).toList()),
+                        1);
+        cluster.findings()
+                .atMost(
+                        Violation.LEADER_SPREAD,
+                        what,
+                        difference(assignments.stream().map(ids -> ids.get(0)).toList()),
+                        1);
+    }
+
+    private int difference(List<Integer> brokerIds) {
+        IntSummaryStatistics counts =
+                cluster.running().stream()
+                        .mapToInt(broker -> Collections.frequency(brokerIds, broker.id()))
+                        .summaryStatistics();
+        return counts.getMax() - counts.getMin();
+    }
+
+    /** Checks the new leaders of the partitions that a failed broker has led. */
+    void checkHeirs(SimBroker failed, List<PartitionEntry> led) {
+        if (led.size() < 3) {
+            return;
+        }
+        cluster.findings().reached(Situation.LEADERSHIPS_INHERITED);
+        long heirs =
+                led.stream()
+                        .map(
+                                entry ->
+                                        cluster.image()
+                                                .partition(entry.topicId(), entry.partition())
+                                                .orElseThrow()
+                                                .leader())
+                        .distinct()
+                        .count();
+        if (heirs == 1) {
+            cluster.findings()
+                    .violated(
+                            Violation.ONE_HEIR,
+                            "one broker got all " + led.size() + " leaderships of " + failed);
+        }
+    }
+}
