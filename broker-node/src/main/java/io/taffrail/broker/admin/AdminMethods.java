@@ -59,7 +59,6 @@ public final class AdminMethods {
                 new TopicChanges(
                         view, controller, descriptions, admission, facts.largestBatchBytes());
         this.topics = new TopicQueries(view, descriptions, progress);
-        this.reassignments = new ReassignmentMethods(view, controller, progress);
         this.elections = new ElectionMethod(controller);
         this.losses = new AcceptLossMethod(view, controller, storage, executor);
         this.decommission = new DecommissionMethod(view, controller, progress);
@@ -73,6 +72,9 @@ public final class AdminMethods {
                         forwarding,
                         storage,
                         facts);
+        this.reassignments =
+                new ReassignmentMethods(
+                        view, controller, progress, new SizeSurvey(progress, cluster, executor));
         this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
         this.deletion = new RecordDeletion(view, partitions, forwarding, executor);

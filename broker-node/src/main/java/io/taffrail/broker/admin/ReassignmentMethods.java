@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.grpc.Context;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.internal.v1.AdministerResponse;
 import io.taffrail.api.internal.v1.PartitionOutcome;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.ListReassignmentsRequest;
 import io.taffrail.api.v1.ListReassignmentsResponse;
 import io.taffrail.api.v1.PartitionReassignment;
@@ -40,11 +42,17 @@ final class ReassignmentMethods {
     private final ClusterView view;
     private final ActiveController controller;
     private final ProgressReports progress;
+    private final SizeSurvey sizes;
 
-    ReassignmentMethods(ClusterView view, ActiveController controller, ProgressReports progress) {
+    ReassignmentMethods(
+            ClusterView view,
+            ActiveController controller,
+            ProgressReports progress,
+            SizeSurvey sizes) {
         this.view = view;
         this.controller = controller;
         this.progress = progress;
+        this.sizes = sizes;
     }
 
     CompletableFuture<PlanReassignmentResponse> plan(PlanReassignmentRequest request) {
@@ -58,8 +66,19 @@ final class ReassignmentMethods {
                     TopicChangeChecks.MAX_REPLICAS,
                     "replication_factor");
             InvalidArgument.unlessWithin(1, request.getTopicsCount(), 1, "topics");
+            return askForPlan(PlanAssignmentsRequest.newBuilder().setPlan(request));
         }
-        return controller.planReassignment(request, CallDeadline.remaining(AT_MOST));
+        MetadataImage image = view.image();
+        NoMetadata.refuse(image);
+        return sizes.measure(image)
+                .thenComposeAsync(
+                        figures -> askForPlan(figures.setPlan(request)),
+                        Context.current().fixedContextExecutor(Runnable::run));
+    }
+
+    private CompletableFuture<PlanReassignmentResponse> askForPlan(
+            PlanAssignmentsRequest.Builder request) {
+        return controller.planReassignment(request.build(), CallDeadline.remaining(AT_MOST));
     }
 
     CompletableFuture<ReassignPartitionsResponse> reassign(ReassignPartitionsRequest request) {

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.grpc.Context;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PlanReassignmentRequest;
@@ -163,7 +164,9 @@ public final class GroupTopic {
                         .build();
         var unused =
                 controller
-                        .planReassignment(request, AT_MOST)
+                        .planReassignment(
+                                PlanAssignmentsRequest.newBuilder().setPlan(request).build(),
+                                AT_MOST)
                         .thenCompose(plan -> reassign(plan.getReassignmentsList()))
                         .exceptionally(
                                 thrown -> {

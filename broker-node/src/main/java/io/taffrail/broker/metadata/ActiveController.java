@@ -6,8 +6,8 @@ import io.taffrail.api.internal.v1.AdministerResponse;
 import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.api.internal.v1.ChangeQuorumRequest;
 import io.taffrail.api.internal.v1.ChangeQuorumResponse;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -35,5 +35,5 @@ public interface ActiveController {
 
     /** Returns assignments that spread the replicas evenly. Changes nothing. */
     CompletableFuture<PlanReassignmentResponse> planReassignment(
-            PlanReassignmentRequest request, Duration atMost);
+            PlanAssignmentsRequest request, Duration atMost);
 }

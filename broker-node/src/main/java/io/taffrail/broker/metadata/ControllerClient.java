@@ -23,7 +23,6 @@ import io.taffrail.api.internal.v1.PlanAssignmentsResponse;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.model.Clock;
@@ -120,10 +119,8 @@ public final class ControllerClient implements ActiveController {
 
     @Override
     public CompletableFuture<PlanReassignmentResponse> planReassignment(
-            PlanReassignmentRequest request, Duration atMost) {
-        PlanAssignmentsRequest question =
-                PlanAssignmentsRequest.newBuilder().setPlan(request).build();
-        return ask(stub -> stub.planAssignments(question), clock.nanoTime() + atMost.toNanos())
+            PlanAssignmentsRequest request, Duration atMost) {
+        return ask(stub -> stub.planAssignments(request), clock.nanoTime() + atMost.toNanos())
                 .thenApply(PlanAssignmentsResponse::getPlan);
     }
 

@@ -8,6 +8,7 @@ import com.google.rpc.Status;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.AdministerResponse;
+import io.taffrail.api.internal.v1.DiskSpace;
 import io.taffrail.api.internal.v1.PartitionName;
 import io.taffrail.api.internal.v1.PartitionOutcome;
 import io.taffrail.api.v1.AdminServiceGrpc;
@@ -412,8 +413,36 @@ class ReassignmentMethodsTest {
                 .containsExactly(ref(1).toBuilder().setTopicId(TOPIC.toString()).build());
     }
 
+    /** A plan asks every living broker for its space. */
+    private void fenceBrokerWithoutServer() {
+        api.view.set(
+                SampleCluster.after(
+                        api.view.image(),
+                        new BrokerChanged(SampleCluster.broker(3).withFenced(true))));
+    }
+
+    @Test
+    void tellsTheControllerTheSizesAndTheSpaceThatItCouldMeasure() {
+        fenceBrokerWithoutServer();
+        api.partitions.put("t", 0, new PartitionLookup.Here(leader(0)));
+        other.partitions.put("t", 2, new PartitionLookup.Here(leader(2)));
+
+        admin.planReassignment(PlanReassignmentRequest.getDefaultInstance());
+
+        assertThat(api.controller.planned().getSizes(0).getLogBytesList())
+                .containsExactly(1_000L, -1L, 1_000L);
+        assertThat(api.controller.planned().getDisksList())
+                .containsExactly(
+                        DiskSpace.newBuilder()
+                                .setBrokerId(1)
+                                .setTotalBytes(1_000)
+                                .setUsableBytes(-100)
+                                .build());
+    }
+
     @Test
     void sendsPlansAndUnregistrationsToTheController() {
+        fenceBrokerWithoutServer();
         assertThat(
                         admin.planReassignment(
                                         PlanReassignmentRequest.newBuilder().addTopics("t").build())

@@ -7,8 +7,8 @@ import io.taffrail.api.internal.v1.AdministerResponse;
 import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.api.internal.v1.ChangeQuorumRequest;
 import io.taffrail.api.internal.v1.ChangeQuorumResponse;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.model.cluster.MetadataChange;
@@ -23,6 +23,7 @@ import java.util.function.Supplier;
  * Active controller whose answers a test chooses. Without a choice, it never answers. Thread-safe.
  */
 public final class FakeActiveController implements ActiveController {
+    private volatile PlanAssignmentsRequest planned = PlanAssignmentsRequest.getDefaultInstance();
     private final List<AdministerRequest> administered = new CopyOnWriteArrayList<>();
     private volatile Function<AdministerRequest, CompletableFuture<AdministerResponse>>
             administering = request -> new CompletableFuture<>();
@@ -93,11 +94,17 @@ public final class FakeActiveController implements ActiveController {
 
     @Override
     public CompletableFuture<PlanReassignmentResponse> planReassignment(
-            PlanReassignmentRequest request, Duration atMost) {
+            PlanAssignmentsRequest request, Duration atMost) {
+        planned = request;
         return CompletableFuture.completedFuture(
                 PlanReassignmentResponse.newBuilder()
-                        .setMovedReplicaCount(request.getTopicsCount())
+                        .setMovedReplicaCount(request.getPlan().getTopicsCount())
                         .build());
+    }
+
+    /** Returns the last request for a plan. */
+    public PlanAssignmentsRequest planned() {
+        return planned;
     }
 
     @Override

@@ -72,6 +72,12 @@ public final class ProtoJson {
         }
     }
 
+    /** Prints a message as one line, without the fields that have these names in JSON. */
+    public static void printWithout(OutputStream out, Reply<?> reply, Set<String> names)
+            throws IOException {
+        JsonLines.print(out, json -> write(json, reply.message(), names));
+    }
+
     /** Writes the fields of a message into the object that is open. */
     public static void fields(JsonGenerator json, Reply<?> reply) throws IOException {
         write(json, reply.message());
@@ -93,11 +99,16 @@ public final class ProtoJson {
         return reply.message().getDescriptorForType().findFieldByName(name);
     }
 
+    private static void write(JsonGenerator json, Message message) throws IOException {
+        write(json, message, Set.of());
+    }
+
     /**
      * Copies the text of {@link JsonFormat} token by token, for the escapes of {@link JsonLines}.
      * Its own would let some control characters reach the terminal.
      */
-    private static void write(JsonGenerator json, Message message) throws IOException {
+    private static void write(JsonGenerator json, Message message, Set<String> without)
+            throws IOException {
         Set<FieldDescriptor> alsoIfZero = new HashSet<>();
         Message shown = shown(message, alsoIfZero);
         JsonFormat.Printer printer = JsonFormat.printer().omittingInsignificantWhitespace();
@@ -107,7 +118,12 @@ public final class ProtoJson {
         try (JsonParser text = JSON.createParser(printer.print(shown))) {
             text.nextToken();
             while (text.nextToken() == JsonToken.FIELD_NAME) {
-                json.copyCurrentStructure(text);
+                if (without.contains(text.currentName())) {
+                    text.nextToken();
+                    text.skipChildren();
+                } else {
+                    json.copyCurrentStructure(text);
+                }
             }
         }
     }

@@ -8,7 +8,6 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.PartitionReassignment;
-import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.control.ReassignmentCalls;
@@ -111,26 +110,7 @@ final class Moves {
         table.writeTo(streams.out());
     }
 
-    /** Shows a plan that would balance the cluster. */
-    void show(Reply<ReassignmentPlan> reply) throws IOException {
-        ReassignmentPlan plan = reply.value();
-        if (asJson) {
-            ProtoJson.print(streams.out(), reply);
-        } else if (!plan.reassignments().isEmpty()) {
-            Table table = new Table("PARTITION", "TO");
-            for (PartitionReassignment each : plan.reassignments()) {
-                table.row(each.partition(), ids(each.target().orElseThrow()));
-            }
-            table.writeTo(streams.out());
-        }
-        streams.err()
-                .println(
-                        String.format(
-                                "dry run: partitions to change: %d, replicas to copy: %d",
-                                plan.reassignments().size(), plan.movedReplicaCount()));
-    }
-
-    private static String ids(List<Integer> brokerIds) {
+    static String ids(List<Integer> brokerIds) {
         return brokerIds.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 

@@ -72,8 +72,17 @@ public final class ReassignCommand implements Callable<Integer> {
 
     @Option(
             names = "--balance",
-            description = "Distribute replicas and leaders evenly over brokers and racks.")
+            description =
+                    "Distribute the replicas, bytes and leaders of each topic evenly over brokers"
+                            + " and racks. With --dry-run, show each broker's bytes before and after.")
     private boolean balance;
+
+    @Option(
+            names = "--with-bytes",
+            description =
+                    "Add each broker's bytes and the warnings to the JSON of --balance --dry-run."
+                            + " Version 1.0.0 cannot read such a plan with --file.")
+    private boolean withBytes;
 
     @Option(
             names = "--cancel",
@@ -134,6 +143,9 @@ public final class ReassignCommand implements Callable<Integer> {
         if (balance && !partitions.named().isEmpty()) {
             refuse("--balance works on whole topics: omit --partition");
         }
+        if (withBytes && !(balance && dryRun && output.json())) {
+            refuse("--with-bytes needs --balance --dry-run -o json");
+        }
         if (dryRun && !changesSomething()) {
             refuse("--dry-run needs --to, --file, --balance, --cancel or --throttle");
         }
@@ -158,12 +170,18 @@ public final class ReassignCommand implements Callable<Integer> {
         Set<String> topics = partitions.topic().map(Set::of).orElse(Set.of());
         Reply<ReassignmentPlan> plan =
                 TaffrailClient.await(RemoteAdmin.of(admin).reassignments().plan(topics));
+        BalanceReport report = new BalanceReport(plan, streams);
         if (dryRun) {
-            moves.show(plan);
+            if (output.json()) {
+                report.showAsJson(withBytes);
+            } else {
+                report.showAsText();
+            }
             return true;
         }
+        report.warn();
         if (plan.value().reassignments().isEmpty()) {
-            streams.err().println("nothing to move: replicas and leaders are already balanced");
+            report.sayThatNothingMoves();
             return throttle.bytesPerSecond().isEmpty() || begin(admin, moves, List.of());
         }
         return moves.begin(plan.value().reassignments(), throttle.bytesPerSecond(), false);

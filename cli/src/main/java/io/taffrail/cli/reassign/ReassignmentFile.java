@@ -60,7 +60,8 @@ final class ReassignmentFile {
             json.nextToken();
             switch (field) {
                 case "reassignments" -> readReassignments();
-                case "movedReplicaCount" -> json.skipChildren(); // for users only
+                case "movedReplicaCount", "brokers", "warnings" ->
+                        json.skipChildren(); // for users only
                 default -> throw unknown(field);
             }
         }

@@ -9,6 +9,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.AddControllerRequest;
 import io.taffrail.api.v1.AddControllerResponse;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.BrokerBytes;
 import io.taffrail.api.v1.BrokerState;
 import io.taffrail.api.v1.BrokerSummary;
 import io.taffrail.api.v1.DecommissionBrokerRequest;
@@ -181,6 +182,13 @@ class FakeReassignments extends AdminServiceGrpc.AdminServiceImplBase {
                                 : PlanReassignmentResponse.newBuilder()
                                         .addReassignments(move)
                                         .setMovedReplicaCount(2)
+                                        .addBrokers(
+                                                BrokerBytes.newBuilder()
+                                                        .setBrokerId(2)
+                                                        .setBeforeBytes(100)
+                                                        .setAfterBytes(700)
+                                                        .setIncomingBytes(600))
+                                        .addWarnings("broker 1 did not report its free space")
                                         .build());
     }
 

@@ -107,6 +107,31 @@ class ReassignCommandsTest {
     }
 
     @Test
+    void aDryRunShowsTheBytesOfEachBrokerAndWhatIsUnknown() throws IOException {
+        Cli.Result text = done("cluster", "reassign", "--balance", "--dry-run");
+        assertThat(text.out())
+                .containsPattern("BYTES BEFORE +BYTES AFTER +TO COPY\\s+2 +100 +700 +600");
+        assertThat(text.err()).contains("warning: broker 1 did not report");
+        assertThat(done("cluster", "reassign", "--balance", "--topic", "even").err())
+                .contains("warning: the plan ignores sizes");
+
+        Cli.Result plain = done("cluster", "reassign", "--balance", "--dry-run", "-o", "json");
+        assertThat(plain.out()).endsWith("\"movedReplicaCount\":2}\n");
+        assertThat(plain.err()).contains("BYTES BEFORE");
+
+        Cli.Result full =
+                done("cluster", "reassign", "--balance", "--dry-run", "-o", "json", "--with-bytes");
+        assertThat(full.out())
+                .contains("\"beforeBytes\":\"100\",\"afterBytes\":\"700\"", "warnings");
+        done(
+                "cluster",
+                "reassign",
+                "--file",
+                Files.write(folder.resolve("plan.json"), full.output()));
+        assertThat(reassignment(0).getReassignmentsList()).hasSize(1);
+    }
+
+    @Test
     void aPlanMayBeShownKeptAndThenCarriedOut() throws IOException {
         Cli.Result plan = done("cluster", "reassign", "--balance", "--dry-run", "-o", "json");
         assertThat(plan.err()).contains("dry run: partitions to change: 1, replicas to copy: 2");

@@ -104,6 +104,9 @@ public final class FeatureLevel {
      */
     public static final int ENDING_MOVES = 5;
 
+    /** Level at which each topic is spread, and no new replica is assigned to a leaving broker. */
+    public static final int TOPIC_SPREAD = 5;
+
     /** Level at which a group's positions expire in topics that it no longer reads (G13). */
     public static final int UNREAD_TOPICS = 5;
 

@@ -5,12 +5,14 @@ import io.taffrail.controller.placement.ReplicaPlace;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +55,17 @@ final class Assignments {
                                 + brokerId
                                 + " cannot hold a replica: it is not registered or has no working"
                                 + " disk");
+                boolean leaves =
+                        draft.image()
+                                .broker(brokerId)
+                                .filter(BrokerEntry::decommissioning)
+                                .isPresent();
+                problems.addUnless(
+                        !leaves || !draft.supports(FeatureLevel.TOPIC_SPREAD),
+                        field,
+                        "broker "
+                                + brokerId
+                                + " cannot take a replica: it is being decommissioned");
             }
         }
     }
@@ -92,8 +105,14 @@ final class Assignments {
 
     /** Adds partitions on the brokers with the least load. */
     void place(TopicEntry topic, int from, int to) {
-        for (int partition = from; partition < to; partition++) {
-            add(topic, partition, placer.place(topic.replicationFactor()), 0);
+        place(topic, from, Collections.nCopies(to - from, 0));
+    }
+
+    private void place(TopicEntry topic, int from, List<Integer> firstEpochs) {
+        List<List<ReplicaPlace>> places =
+                placer.place(topic.topicId(), firstEpochs.size(), topic.replicationFactor());
+        for (int i = 0; i < places.size(); i++) {
+            add(topic, from + i, places.get(i), firstEpochs.get(i));
         }
     }
 
@@ -105,10 +124,10 @@ final class Assignments {
     }
 
     /**
-     * Adds a partition that may lack committed records of the epochs before its first one (S14).
+     * Adds partitions that may lack committed records of the epochs before their first ones (S14).
      */
-    void placeRestored(TopicEntry topic, int partition, int firstEpoch) {
-        add(topic, partition, placer.place(topic.replicationFactor()), firstEpoch);
+    void placeRestored(TopicEntry topic, List<Integer> firstEpochs) {
+        place(topic, 0, firstEpochs);
     }
 
     private void add(TopicEntry topic, int number, List<ReplicaPlace> places, int firstEpoch) {

@@ -13,7 +13,6 @@ import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * Decision that moves replicas off a broker, a few at a time. It chooses replicas and targets from
@@ -98,24 +97,14 @@ public final class DrainDecision {
                 : Optional.empty();
     }
 
-    /**
-     * Returns the target with a successor in a broker's place, if there is one. Keeping the order
-     * keeps the preferred leaders spread as before.
-     */
+    /** Returns the target with a successor instead of a broker, if there is one. */
     private static Optional<List<Integer>> replacing(
             int brokerId, PartitionEntry partition, ReplicaPlacer placer) {
         if (partition.adding().contains(brokerId)
                 && ReassignDecision.tooFewLeft(partition, List.of(brokerId)).isPresent()) {
             return Optional.empty();
         }
-        List<Integer> target = partition.target();
-        OptionalInt successor = placer.successor(target, brokerId);
-        return successor.isEmpty()
-                ? Optional.empty()
-                : Optional.of(
-                        target.stream()
-                                .map(id -> id == brokerId ? successor.getAsInt() : id)
-                                .toList());
+        return placer.replacing(brokerId, partition);
     }
 
     /**

@@ -36,10 +36,14 @@ final class RestoreDecision {
                         request.replicationFactor());
         draft.add(new MetadataChange.TopicChanged(topic));
         draft.add(new TierChange.TopicPlaced(request.tier()));
+        assignments.placeRestored(
+                topic,
+                request.partitions().stream()
+                        .map(state -> state.manifest().map(ObjectName::leaderEpoch).orElse(0))
+                        .toList());
         for (int partition = 0; partition < request.partitions().size(); partition++) {
             TierState state = request.partitions().get(partition);
-            assignments.placeRestored(
-                    topic, partition, state.manifest().map(ObjectName::leaderEpoch).orElse(0));
+
             draft.add(new TierChange.StateChanged(topic.topicId(), partition, state));
         }
         return draft.accept(new Reply.Done());

@@ -1,185 +1,153 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.placement;
 
-import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.model.cluster.PartitionEntry;
 import java.util.ArrayList;
-import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
-import java.util.NavigableMap;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.Predicate;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.function.BiPredicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /** Balance plan in preparation, with the load that each broker would have. For one thread. */
 final class Balance {
-    /** Broker that takes replicas, and may hand some to others. */
-    static final class Broker {
-        private final BrokerEntry entry;
-        private final List<Slot> slots = new ArrayList<>();
-        private int replicas;
-        private int leaders;
+    private final Racks racks;
+    private final Load cluster;
+    private final SortedMap<Integer, Room> rooms;
+    private final List<Slot> slots;
+    private final Map<Load, List<Slot>> topics;
 
-        Broker(BrokerEntry entry) {
-            this.entry = entry;
-        }
-
-        int brokerId() {
-            return entry.brokerId();
-        }
-
-        /** Returns the broker's rack. Brokers without a rack share one. */
-        String rack() {
-            return entry.rack().orElse("");
-        }
-
-        int replicas() {
-            return replicas;
-        }
-
-        /** Returns the number of partitions that have this broker as preferred leader. */
-        int leaders() {
-            return leaders;
-        }
-
-        /** Returns the partitions on this broker that may be changed. */
-        List<Slot> slots() {
-            return slots;
-        }
+    /**
+     * @param rooms brokers that may give replicas, or take them
+     * @param slots partitions that may be changed
+     */
+    Balance(Racks racks, Load cluster, SortedMap<Integer, Room> rooms, List<Slot> slots) {
+        this.racks = racks;
+        this.cluster = cluster;
+        this.rooms = rooms;
+        this.slots = slots;
+        this.topics = Slot.grouped(slots, Slot::topic);
     }
 
-    /** Partition that may be changed. */
-    static final class Slot {
-        private final PartitionEntry partition;
-        private final List<Integer> brokerIds;
-        private boolean changed;
-
-        Slot(PartitionEntry partition) {
-            this.partition = partition;
-            this.brokerIds = new ArrayList<>(partition.target());
-        }
-
-        List<Integer> brokerIds() {
-            return brokerIds;
-        }
+    Racks racks() {
+        return racks;
     }
 
-    private final MetadataImage image;
-    private final NavigableMap<Integer, Broker> brokers = new TreeMap<>();
-    private final List<Slot> slots = new ArrayList<>();
-    private int mayStillChange;
-    private int movedReplicas;
-
-    Balance(MetadataImage image, Predicate<PartitionEntry> mayChange, int atMost) {
-        this.image = image;
-        this.mayStillChange = atMost;
-        for (BrokerEntry broker : image.brokers()) {
-            if (new BrokerLoad(broker).takesReplicas()) {
-                brokers.put(broker.brokerId(), new Broker(broker));
-            }
-        }
-        image.forEachPartition(partition -> count(partition, mayChange.test(partition)));
+    Load cluster() {
+        return cluster;
     }
 
-    private void count(PartitionEntry partition, boolean mayChange) {
-        Slot slot = new Slot(partition);
-        if (mayChange) {
-            slots.add(slot);
-        }
-        for (int brokerId : slot.brokerIds) {
-            broker(brokerId)
-                    .ifPresent(
-                            broker -> {
-                                broker.replicas++;
-                                if (mayChange) {
-                                    broker.slots.add(slot);
-                                }
-                            });
-        }
-        broker(slot.brokerIds.get(0)).ifPresent(first -> first.leaders++);
+    Set<Integer> brokers() {
+        return rooms.keySet();
     }
 
-    /** Returns all brokers that take replicas, by id. */
-    Collection<Broker> brokers() {
-        return brokers.values();
+    Room room(int brokerId) {
+        return rooms.get(brokerId);
     }
 
-    /** Returns a broker, or empty if it takes no replicas. */
-    Optional<Broker> broker(int brokerId) {
-        return Optional.ofNullable(brokers.get(brokerId));
-    }
-
-    /** Returns the partitions that may be changed, by topic name and partition. */
     List<Slot> slots() {
         return slots;
     }
 
-    /** Returns whether the plan may still change a partition that it has not changed yet. */
-    boolean mayChangeMore() {
-        return mayStillChange > 0;
+    Map<Load, List<Slot>> topics() {
+        return topics;
     }
 
-    boolean mayChange(Slot slot) {
-        return slot.changed || mayStillChange > 0;
+    LongSummaryStatistics ofBrokers(ToLongFunction<Integer> figure) {
+        LongSummaryStatistics figures = new LongSummaryStatistics();
+        brokers().forEach(id -> figures.accept(figure.applyAsLong(id)));
+        return figures;
     }
 
-    private void changed(Slot slot) {
-        if (!slot.changed) {
-            slot.changed = true;
-            mayStillChange--;
+    /** Returns whether a broker lacks a partition and has room for it. */
+    boolean fits(Slot slot, int brokerId) {
+        if (slot.isOn(brokerId)) {
+            return false;
+        }
+        Room room = room(brokerId);
+        return slot.original().contains(brokerId)
+                ? room.mayKeep(slot.bytes())
+                : room.admits(slot.bytes());
+    }
+
+    boolean mayMove(Slot slot, int from, int to) {
+        return fits(slot, to) && racks.allow(slot, from, to);
+    }
+
+    void move(Slot slot, int from, int to) {
+        book(slot, from, -slot.bytes());
+        slot.put(slot.brokerIds().indexOf(from), to);
+        book(slot, to, slot.bytes());
+    }
+
+    private void book(Slot slot, int brokerId, long gainedBytes) {
+        if (!slot.original().contains(brokerId)) {
+            room(brokerId).arrive(gainedBytes);
+        } else if (rooms.containsKey(brokerId)) {
+            room(brokerId).leave(-gainedBytes);
         }
     }
 
-    /** Returns whether a partition is spread over racks at least as evenly after this move. */
-    boolean keepsRacks(Slot slot, Broker from, Broker to) {
-        return from.rack().equals(to.rack()) || inRackOf(to, slot) < inRackOf(from, slot);
+    /** Returns the present assignments, for {@link #restore}. */
+    Map<Slot, List<Integer>> assignments() {
+        return slots.stream().collect(Collectors.toMap(slot -> slot, Slot::brokerIds));
     }
 
-    /** Returns the number of a partition's replicas in the rack of a broker. */
-    long inRackOf(Broker broker, Slot slot) {
-        return slot.brokerIds.stream()
-                .map(id -> image.broker(id).flatMap(BrokerEntry::rack).orElse(""))
-                .filter(broker.rack()::equals)
-                .count();
-    }
-
-    /** Moves one replica of a partition from one broker to another. */
-    void move(Slot slot, Broker from, Broker to) {
-        changed(slot);
-        if (slot.brokerIds.get(0) == from.brokerId()) {
-            from.leaders--;
-            to.leaders++;
+    void restore(Map<Slot, List<Integer>> assignments) {
+        for (Slot slot : slots) {
+            slot.brokerIds().forEach(id -> book(slot, id, -slot.bytes()));
+            slot.assign(assignments.get(slot));
+            slot.brokerIds().forEach(id -> book(slot, id, slot.bytes()));
         }
-        slot.brokerIds.set(slot.brokerIds.indexOf(from.brokerId()), to.brokerId());
-        from.replicas--;
-        to.replicas++;
-        from.slots.remove(slot);
-        to.slots.add(slot);
-        movedReplicas++;
     }
 
-    /** Makes {@code next} the preferred leader. It swaps places with the previous one. */
-    void lead(Slot slot, Broker next) {
-        changed(slot);
-        int first = slot.brokerIds.get(0);
-        slot.brokerIds.set(slot.brokerIds.indexOf(next.brokerId()), first);
-        slot.brokerIds.set(0, next.brokerId());
-        broker(first).ifPresent(before -> before.leaders--);
-        next.leaders++;
+    /**
+     * Repeats a step from a broker with a high figure to one with a low figure, the extremes first,
+     * until it fails for all pairs that differ by more than {@code tolerance}.
+     *
+     * @param step gets the giver and the taker; returns whether it has brought them closer together
+     * @return whether a step succeeded
+     */
+    boolean level(
+            ToLongFunction<Integer> figure, long tolerance, BiPredicate<Integer, Integer> step) {
+        boolean changed = false;
+        while (pass(figure, tolerance, step)) {
+            changed = true;
+        }
+        return changed;
     }
 
-    BalancePlan plan() {
-        List<BalancePlan.Assignment> assignments =
-                slots.stream()
-                        .filter(slot -> slot.changed)
-                        .map(
-                                slot ->
-                                        new BalancePlan.Assignment(
-                                                slot.partition.topicId(),
-                                                slot.partition.partition(),
-                                                slot.brokerIds))
-                        .toList();
-        return new BalancePlan(assignments, movedReplicas);
+    private boolean pass(
+            ToLongFunction<Integer> figure, long tolerance, BiPredicate<Integer, Integer> step) {
+        Comparator<Integer> order =
+                Comparator.comparingLong(figure).thenComparingInt(cluster::replicas);
+        List<Integer> givers = new ArrayList<>(brokers());
+        Set<List<Integer>> failed = new HashSet<>();
+        boolean changed = false;
+        while (!givers.isEmpty()) {
+            Integer giver = Collections.max(givers, order);
+            long below = figure.applyAsLong(giver) - tolerance;
+            List<Integer> takers =
+                    brokers().stream().filter(id -> figure.applyAsLong(id) < below).toList();
+            if (takers.isEmpty()) {
+                break;
+            }
+            Optional<Integer> taker =
+                    takers.stream().filter(id -> !failed.contains(List.of(giver, id))).min(order);
+            if (taker.isEmpty()) {
+                givers.remove(giver);
+            } else if (step.test(giver, taker.get())) {
+                changed = true;
+            } else {
+                failed.add(List.of(giver, taker.get()));
+            }
+        }
+        return changed;
     }
 }

@@ -8,13 +8,19 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Assignments that spread first replicas and then preferred leaders evenly over the brokers that
- * take replicas. Each partition is spread over the racks before that.
+ * Assignments that spread the replicas, bytes, preferred leaders and heirs of each topic, and of
+ * all together, over the brokers. Racks and free disk space come before that.
  *
  * @param assignments changed assignments, by topic name and partition
  * @param movedReplicas number of replicas to copy
+ * @param brokers bytes of each broker, by id; empty without sizes
+ * @param warnings what the plan did not know or could not do, as text for people
  */
-public record BalancePlan(List<Assignment> assignments, int movedReplicas) {
+public record BalancePlan(
+        List<Assignment> assignments,
+        int movedReplicas,
+        List<BrokerBytes> brokers,
+        List<String> warnings) {
     /** New assignment of a partition, the preferred leader first. */
     public record Assignment(TopicId topicId, int partition, List<Integer> brokerIds) {
         public Assignment {
@@ -22,23 +28,25 @@ public record BalancePlan(List<Assignment> assignments, int movedReplicas) {
         }
     }
 
+    /** Size of a broker's replicas before and after the plan, and of those that it copies. */
+    public record BrokerBytes(int brokerId, long before, long after, long copied) {}
+
     public BalancePlan {
         assignments = List.copyOf(assignments);
+        brokers = List.copyOf(brokers);
+        warnings = List.copyOf(warnings);
     }
 
     /**
      * Returns a plan.
      *
      * @param mayChange returns whether a partition may get a new assignment. The other partitions
-     *     still count as load. Partitions that are being moved never change
+     *     still count as replicas and leaders, but not as bytes. Partitions that are being moved
+     *     never change
      * @param atMost maximum number of partitions to change
      */
     public static BalancePlan of(
-            MetadataImage image, Predicate<PartitionEntry> mayChange, int atMost) {
-        Balance balance = new Balance(image, mayChange.and(each -> !each.moving()), atMost);
-        new RackBalancer(balance).run();
-        new ReplicaBalancer(balance).run();
-        new LeaderBalancer(balance).run();
-        return balance.plan();
+            MetadataImage image, Sizes sizes, Predicate<PartitionEntry> mayChange, int atMost) {
+        return new BalancePlanner(image, sizes).plan(mayChange, atMost);
     }
 }

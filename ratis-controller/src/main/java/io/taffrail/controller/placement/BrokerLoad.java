@@ -60,14 +60,6 @@ final class BrokerLoad {
         replicasByDirectory.computeIfPresent(directory, (id, count) -> count + 1);
     }
 
-    /**
-     * Subtracts one replica. The count of its directory stays, because no directory is chosen after
-     * that.
-     */
-    void remove() {
-        replicas--;
-    }
-
     void addPreferredLeader() {
         preferredLeaders++;
     }

@@ -8,11 +8,11 @@ import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 
 /**
  * Assignments that change the number of replicas of a topic's partitions. Replicas that stay are
- * not moved. New ones are placed like those of new partitions.
+ * not moved. New ones are placed like those of new partitions. Partitions that get replicas may get
+ * another preferred leader.
  *
  * @param assignments changed assignments, by partition
  * @param addedReplicas number of replicas to copy
@@ -31,42 +31,26 @@ public record FactorPlan(List<Assignment> assignments, int addedReplicas) {
      */
     public static Optional<FactorPlan> of(
             MetadataImage image, TopicImage topic, int replicationFactor, int atMost) {
-        ReplicaPlacer placer = new ReplicaPlacer(image);
-        List<Assignment> assignments = new ArrayList<>();
-        int added = 0;
-        for (PartitionEntry partition : topic.partitions()) {
-            List<Integer> target = new ArrayList<>(partition.target());
-            if (target.size() == replicationFactor || assignments.size() == atMost) {
-                continue;
-            }
-            while (target.size() > replicationFactor) {
-                target.remove((Integer) placer.dispensable(partition, target));
-            }
-            while (target.size() < replicationFactor) {
-                OptionalInt next = placer.next(target);
-                if (next.isEmpty()) {
-                    return Optional.empty();
-                }
-                target.add(next.getAsInt());
-                added++;
-            }
-            assignments.add(new Assignment(partition.topicId(), partition.partition(), target));
-        }
-        assignments.replaceAll(each -> evenedOut(each, topic, placer));
-        return Optional.of(new FactorPlan(assignments, added));
+        List<PartitionEntry> partitions =
+                topic.partitions().stream()
+                        .filter(each -> each.target().size() != replicationFactor)
+                        .limit(atMost)
+                        .toList();
+        return new TopicPlacer(image)
+                .resize(topic.topic().topicId(), partitions, replicationFactor)
+                .map(targets -> withTargets(partitions, targets));
     }
 
-    /**
-     * Places the added replicas once more, because the last partitions may all have been on the
-     * emptiest broker already.
-     */
-    private static Assignment evenedOut(
-            Assignment planned, TopicImage topic, ReplicaPlacer placer) {
-        List<Integer> target = new ArrayList<>(planned.brokerIds());
-        int before = topic.partition(planned.partition()).orElseThrow().target().size();
-        for (int i = before; i < target.size(); i++) {
-            target.set(i, placer.reconsider(target, target.get(i)));
+    private static FactorPlan withTargets(
+            List<PartitionEntry> partitions, List<List<Integer>> targets) {
+        List<Assignment> assignments = new ArrayList<>();
+        int added = 0;
+        for (int i = 0; i < partitions.size(); i++) {
+            PartitionEntry partition = partitions.get(i);
+            assignments.add(
+                    new Assignment(partition.topicId(), partition.partition(), targets.get(i)));
+            added += Math.max(0, targets.get(i).size() - partition.target().size());
         }
-        return new Assignment(planned.topicId(), planned.partition(), target);
+        return new FactorPlan(assignments, added);
     }
 }

@@ -1,40 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.placement;
 
-import io.taffrail.controller.placement.Balance.Broker;
-import io.taffrail.controller.placement.Balance.Slot;
 import java.util.Comparator;
 import java.util.Optional;
+import java.util.function.ToLongFunction;
 
 /**
  * Balancer that spreads each partition evenly over the racks. Partitions need it if they were
  * created before their brokers had racks, or before a rack was added.
  */
 record RackBalancer(Balance balance) {
-    private static final Comparator<Broker> FEWEST_FIRST =
-            Comparator.comparingInt(Broker::replicas);
 
     void run() {
         for (Slot slot : balance.slots()) {
-            while (balance.mayChange(slot) && moveOne(slot)) {
+            while (moveOne(slot)) {
                 // repeat: a rack may have held all replicas
             }
         }
     }
 
     private boolean moveOne(Slot slot) {
-        Comparator<Broker> load =
-                Comparator.comparingLong((Broker broker) -> balance.inRackOf(broker, slot))
-                        .thenComparing(FEWEST_FIRST);
-        Optional<Broker> giver =
-                slot.brokerIds().stream().flatMap(id -> balance.broker(id).stream()).max(load);
-        Optional<Broker> taker =
+        ToLongFunction<Integer> inRack = id -> balance.racks().inRackOf(id, slot.brokerIds());
+        Comparator<Integer> load =
+                Comparator.comparingLong(inRack)
+                        .thenComparingInt(slot.topic()::replicas)
+                        .thenComparingInt(balance.cluster()::replicas);
+        Optional<Integer> giver =
+                slot.brokerIds().stream().filter(balance.brokers()::contains).max(load);
+        long atMost = giver.map(inRack::applyAsLong).orElse(0L) - 2;
+        if (atMost < 0) {
+            return false;
+        }
+        Optional<Integer> taker =
                 balance.brokers().stream()
-                        .filter(broker -> !slot.brokerIds().contains(broker.brokerId()))
+                        .filter(id -> inRack.applyAsLong(id) <= atMost && balance.fits(slot, id))
                         .min(load);
-        if (giver.isEmpty()
-                || taker.isEmpty()
-                || balance.inRackOf(giver.get(), slot) - balance.inRackOf(taker.get(), slot) < 2) {
+        if (taker.isEmpty()) {
             return false;
         }
         balance.move(slot, giver.get(), taker.get());

@@ -1,68 +1,62 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.placement;
 
-import io.taffrail.controller.placement.Balance.Broker;
-import io.taffrail.controller.placement.Balance.Slot;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Balancer that moves replicas one by one from a broker with the most to one with the fewest, until
- * their counts differ by at most one. Each replica goes from above the average to below it, so no
- * move is wasted.
+ * their counts differ by at most one: first for each topic, then in total. It chooses sizes that
+ * also even out the bytes, so that {@link ByteBalancer} has little left to copy.
  */
-final class ReplicaBalancer {
-    private static final Comparator<Broker> FEWEST_FIRST =
-            Comparator.comparingInt(Broker::replicas);
-
-    private final Balance balance;
-
-    ReplicaBalancer(Balance balance) {
-        this.balance = balance;
+record ReplicaBalancer(Balance balance, Guard guard) {
+    /** Further condition for a move. */
+    interface Guard {
+        boolean allows(Slot slot, int from, int to);
     }
 
     void run() {
-        while (pass()) {
-            // repeat: the moves may have made others possible
-        }
+        balance.topics().forEach(this::level);
+        level(balance.cluster(), balance.slots());
     }
 
-    private boolean pass() {
-        boolean moved = false;
-        List<Broker> givers = new ArrayList<>(balance.brokers());
-        while (!givers.isEmpty() && balance.mayChangeMore()) {
-            Broker giver = givers.stream().max(FEWEST_FIRST).orElseThrow();
-            if (giveOne(giver)) {
-                moved = true;
-            } else {
-                givers.remove(giver); // racks or fixed partitions prevent it
-            }
-        }
-        return moved;
+    private void level(Load load, List<Slot> slots) {
+        Holdings holdings = new Holdings(slots);
+        balance.level(load::replicas, 1, (from, to) -> giveOne(load, holdings, from, to));
     }
 
-    private boolean giveOne(Broker giver) {
-        List<Broker> takers =
-                balance.brokers().stream()
-                        .filter(taker -> giver.replicas() - taker.replicas() >= 2)
-                        .sorted(FEWEST_FIRST)
-                        .toList();
-        for (Broker taker : takers) {
-            Optional<Slot> slot =
-                    giver.slots().stream().filter(each -> fits(each, giver, taker)).findFirst();
-            if (slot.isPresent()) {
-                balance.move(slot.get(), giver, taker);
-                return true;
-            }
+    private boolean giveOne(Load load, Holdings holdings, int from, int to) {
+        if (!holdings.mayReach(from, to, balance.racks())) {
+            return false;
         }
-        return false;
+        long idealBytes =
+                (load.bytes(from) - load.bytes(to)) / (load.replicas(from) - load.replicas(to));
+        Comparator<Slot> best =
+                Comparator.comparing((Slot slot) -> slot.original().contains(from))
+                        .thenComparingLong(slot -> Math.abs(slot.bytes() - idealBytes))
+                        .thenComparingInt(slot -> -roleSurplus(slot, from, to));
+        Optional<Slot> chosen =
+                holdings.choose(
+                        from, slot -> mayMove(slot, from, to), sample -> sample.stream().min(best));
+        if (chosen.isPresent()) {
+            balance.move(chosen.get(), from, to);
+            holdings.moved(chosen.get(), from, to);
+        }
+        return chosen.isPresent();
     }
 
-    private boolean fits(Slot slot, Broker giver, Broker taker) {
-        return balance.mayChange(slot)
-                && !slot.brokerIds().contains(taker.brokerId())
-                && balance.keepsRacks(slot, giver, taker);
+    private boolean mayMove(Slot slot, int from, int to) {
+        return slot.topic().replicas(from) > slot.topic().replicas(to)
+                && balance.mayMove(slot, from, to)
+                && guard.allows(slot, from, to);
+    }
+
+    /** Returns how much more often the giver has the role that would move with the replica. */
+    private static int roleSurplus(Slot slot, int from, int to) {
+        Load topic = slot.topic();
+        return slot.leader() == from
+                ? topic.leaders(from) - topic.leaders(to)
+                : topic.inherits(from, slot.leader()) - topic.inherits(to, slot.leader());
     }
 }

@@ -3,7 +3,9 @@ package io.taffrail.controller.placement;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
@@ -14,25 +16,30 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
 /**
- * Placer of the replicas of new partitions, one partition after the other. It prefers racks that do
- * not have the partition yet, then brokers with few replicas. Among the chosen brokers, the
- * preferred leader will be the broker that has this role least often. The other replicas go to
- * brokers that have it most often, which leaves the rest for the next partitions. Counts what it
- * has placed. For one thread and one decision.
+ * Placer of new replicas in the directories of their brokers, which {@link TopicPlacer} chooses.
+ *
+ * <p>Below {@link FeatureLevel#TOPIC_SPREAD} it also chooses the brokers, exactly as released
+ * builds do. It prefers racks that do not have the partition yet, then brokers with few replicas.
+ * Among the chosen brokers, the preferred leader will be the broker that has this role least often.
+ * The other replicas go to brokers that have it most often, which leaves the rest for the next
+ * partitions. Counts what it has placed. For one thread and one decision.
  */
 public final class ReplicaPlacer {
-    private static final int NO_BROKER = -1;
 
     private final NavigableMap<Integer, BrokerLoad> brokers = new TreeMap<>();
     private final List<BrokerLoad> takers;
     private final List<BrokerLoad> takersWhenAlive;
+    private final MetadataImage image;
+    private Optional<TopicPlacer> byTopic = Optional.empty();
 
     /** Counts the replicas and preferred leaderships that brokers have now. */
     public ReplicaPlacer(MetadataImage image) {
+        this.image = image;
         for (BrokerEntry broker : image.brokers()) {
             brokers.put(broker.brokerId(), new BrokerLoad(broker));
         }
@@ -76,16 +83,38 @@ public final class ReplicaPlacer {
     }
 
     /**
-     * Places the next partition, with the preferred leader first.
+     * Places new partitions of a topic, each with the preferred leader first.
      *
      * @param replicationFactor at least 1, and allowed by {@link #canPlace}
      */
-    public List<ReplicaPlace> place(int replicationFactor) {
+    public List<List<ReplicaPlace>> place(TopicId topicId, int partitions, int replicationFactor) {
         check(
-                replicationFactor >= 1 && canPlace(replicationFactor),
+                partitions == 0 || (replicationFactor >= 1 && canPlace(replicationFactor)),
                 "cannot place %d replicas on %d brokers",
                 replicationFactor,
                 takers.size());
+        if (spreadsTopics()) {
+            return byTopic().place(topicId, partitions, replicationFactor).stream()
+                    .map(this::placeOn)
+                    .toList();
+        }
+        return IntStream.range(0, partitions)
+                .mapToObj(i -> placeByTotals(replicationFactor))
+                .toList();
+    }
+
+    private boolean spreadsTopics() {
+        return image.featureLevel() >= FeatureLevel.TOPIC_SPREAD;
+    }
+
+    private TopicPlacer byTopic() {
+        if (byTopic.isEmpty()) {
+            byTopic = Optional.of(new TopicPlacer(image));
+        }
+        return byTopic.get();
+    }
+
+    private List<ReplicaPlace> placeByTotals(int replicationFactor) {
         List<BrokerLoad> chosen = new ArrayList<>();
         Map<String, Integer> chosenByRack = new HashMap<>(); // looked up only, never iterated
         for (int i = 0; i < replicationFactor; i++) {
@@ -106,59 +135,19 @@ public final class ReplicaPlacer {
     }
 
     /**
-     * Chooses the broker that gets one more replica of a partition, and counts the replica.
-     *
-     * @param present brokers that have the partition
-     * @return the broker, or empty if no other one takes replicas
+     * Returns a partition's target with another broker instead of this one, or empty if none can
+     * take it.
      */
-    OptionalInt next(Collection<Integer> present) {
-        OptionalInt next = successor(present, NO_BROKER);
-        next.ifPresent(this::add);
-        return next;
-    }
-
-    /**
-     * Chooses the broker that a partition can best do without, and subtracts its replica. Prefers a
-     * replica that is not in sync, then one on a rack with other replicas, then one on the broker
-     * with the most replicas. The leader and the preferred leader stay if they are in sync.
-     *
-     * @param present brokers that have the partition, the preferred leader first; at least two
-     */
-    int dispensable(PartitionEntry partition, List<Integer> present) {
-        Map<String, Integer> byRack = new HashMap<>(); // looked up only, never iterated
-        present.forEach(id -> byRack.merge(rack(id), 1, Integer::sum));
-        Comparator<Integer> leastNeeded =
-                Comparator.comparing((Integer id) -> partition.isr().contains(id))
-                        .thenComparing(
-                                id ->
-                                        id.equals(present.get(0))
-                                                || partition.leader().equals(OptionalInt.of(id)))
-                        .thenComparing(id -> -byRack.get(rack(id)))
-                        .thenComparing(id -> -replicas(id));
-        int chosen = present.stream().min(leastNeeded).orElseThrow();
-        if (brokers.containsKey(chosen)) {
-            brokers.get(chosen).remove();
+    public Optional<List<Integer>> replacing(int brokerId, PartitionEntry partition) {
+        if (spreadsTopics()) {
+            return byTopic().replacing(brokerId, partition);
         }
-        return chosen;
+        List<Integer> target = partition.target();
+        return successor(target, brokerId)
+                .map(next -> target.stream().map(id -> id == brokerId ? next : id).toList());
     }
 
-    private String rack(int brokerId) {
-        BrokerLoad load = brokers.get(brokerId);
-        return load == null ? "" : load.rack();
-    }
-
-    private int replicas(int brokerId) {
-        BrokerLoad load = brokers.get(brokerId);
-        return load == null ? 0 : load.replicas();
-    }
-
-    /**
-     * Returns the broker that takes over a replica from a leaving one, or empty if no other one
-     * takes replicas.
-     *
-     * @param present brokers that have the partition, including the leaving one
-     */
-    public OptionalInt successor(Collection<Integer> present, int leaving) {
+    private Optional<Integer> successor(Collection<Integer> present, int leaving) {
         Map<String, Integer> staying = new HashMap<>(); // looked up only, never iterated
         for (int brokerId : present) {
             BrokerLoad load = brokers.get(brokerId);
@@ -172,8 +161,7 @@ public final class ReplicaPlacer {
                         Comparator.comparingInt(
                                         (BrokerLoad load) -> staying.getOrDefault(load.rack(), 0))
                                 .thenComparingInt(BrokerLoad::replicas))
-                .map(load -> OptionalInt.of(load.brokerId()))
-                .orElse(OptionalInt.empty());
+                .map(BrokerLoad::brokerId);
     }
 
     /**
@@ -213,20 +201,5 @@ public final class ReplicaPlacer {
         }
         chosen.get(0).addPreferredLeader();
         return places;
-    }
-
-    /**
-     * Returns a better broker for a replica that {@link #next} has placed, or the same one if there
-     * is none.
-     *
-     * @param present brokers that have the partition, including {@code chosen}
-     */
-    int reconsider(Collection<Integer> present, int chosen) {
-        brokers.get(chosen).remove();
-        List<Integer> others = present.stream().filter(id -> id != chosen).toList();
-        int best = successor(others, NO_BROKER).orElseThrow();
-        int kept = replicas(best) < replicas(chosen) ? best : chosen;
-        add(kept);
-        return kept;
     }
 }

@@ -2,6 +2,11 @@
 package io.taffrail.controller.service;
 
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.DiskSpace;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
+import io.taffrail.api.internal.v1.TopicSizes;
+import io.taffrail.api.v1.BrokerBytes;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.api.v1.PlanReassignmentRequest;
@@ -10,22 +15,92 @@ import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.placement.BalancePlan;
 import io.taffrail.controller.placement.FactorPlan;
 import io.taffrail.controller.placement.ReplicaPlacer;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Semaphore;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** Plans for new assignments that clients ask for. */
+/**
+ * Plans for new assignments that clients ask for. They are made one at a time, because a large one
+ * takes seconds. Thread-safe.
+ */
 final class AssignmentPlans {
     private static final int MAX_REASSIGNMENTS = 10_000; // limit for one request
 
-    private AssignmentPlans() {}
+    private static final int MAX_WAITING = 16;
 
-    static PlanReassignmentResponse plan(PlanReassignmentRequest request, MetadataImage image) {
+    private final Executor executor;
+    private final Semaphore places = new Semaphore(MAX_WAITING);
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null); // guarded by this
+
+    AssignmentPlans(Executor executor) {
+        this.executor = executor;
+    }
+
+    /** Makes a plan after the earlier ones. Fails with OVERLOADED if too many wait. */
+    synchronized CompletableFuture<PlanReassignmentResponse> plan(
+            PlanAssignmentsRequest request, Supplier<MetadataImage> image) {
+        if (!places.tryAcquire()) {
+            return CompletableFuture.failedFuture(
+                    StatusTranslator.toException(
+                            LogFailure.of(
+                                    LogError.OVERLOADED,
+                                    MAX_WAITING
+                                            + " plans wait at the active controller: try again later")));
+        }
+        CompletableFuture<PlanReassignmentResponse> plan =
+                last.thenApplyAsync(
+                        before -> {
+                            try {
+                                return make(request.getPlan(), sizes(request), image.get());
+                            } catch (IllegalArgumentException e) {
+                                throw Failures.malformed(e);
+                            }
+                        },
+                        executor);
+        last =
+                plan.handle(
+                        (result, failure) -> {
+                            places.release();
+                            return null;
+                        });
+        return plan;
+    }
+
+    private static Sizes sizes(PlanAssignmentsRequest request) {
+        Map<TopicId, Map<Integer, Long>> partitions = new HashMap<>();
+        for (TopicSizes topic : request.getSizesList()) {
+            partitions.put(
+                    TopicIdTranslator.toModel(topic.getTopicId()),
+                    IntStream.range(0, topic.getLogBytesCount())
+                            .filter(partition -> topic.getLogBytes(partition) >= 0)
+                            .boxed()
+                            .collect(Collectors.toMap(partition -> partition, topic::getLogBytes)));
+        }
+        Map<Integer, Sizes.Disk> disks = new HashMap<>();
+        for (DiskSpace disk : request.getDisksList()) {
+            disks.put(
+                    disk.getBrokerId(),
+                    new Sizes.Disk(disk.getTotalBytes(), disk.getUsableBytes()));
+        }
+        return new Sizes(partitions, disks);
+    }
+
+    private static PlanReassignmentResponse make(
+            PlanReassignmentRequest request, Sizes sizes, MetadataImage image) {
         int most = request.getMaxReassignments();
         if (most < 0) {
             throw new IllegalArgumentException("max_reassignments " + most + " is negative");
@@ -38,9 +113,22 @@ final class AssignmentPlans {
         BalancePlan plan =
                 BalancePlan.of(
                         image,
+                        sizes,
                         partition -> topics.isEmpty() || topics.contains(partition.topicId()),
                         atMost);
-        return response(plan.assignments(), plan.movedReplicas(), image).build();
+        return response(plan.assignments(), plan.movedReplicas(), image)
+                .addAllBrokers(plan.brokers().stream().map(AssignmentPlans::bytes).toList())
+                .addAllWarnings(plan.warnings())
+                .build();
+    }
+
+    private static BrokerBytes bytes(BalancePlan.BrokerBytes broker) {
+        return BrokerBytes.newBuilder()
+                .setBrokerId(broker.brokerId())
+                .setBeforeBytes(broker.before())
+                .setAfterBytes(broker.after())
+                .setIncomingBytes(broker.copied())
+                .build();
     }
 
     /**

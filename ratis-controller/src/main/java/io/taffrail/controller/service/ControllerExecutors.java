@@ -10,6 +10,6 @@ import java.util.concurrent.ScheduledExecutorService;
  *
  * @param loop executor for sessions and the duties of the active controller
  * @param feed executor for the metadata streams
- * @param probes executor for work that takes a moment: probes of ports, and checks of limits
+ * @param probes executor for work that takes a moment: probes of ports, checks of limits, and plans
  */
 public record ControllerExecutors(ScheduledExecutorService loop, Executor feed, Executor probes) {}

@@ -44,6 +44,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
 
     private final Proposer proposer;
     private final ReplicaAdmission admission;
+    private final AssignmentPlans plans;
     private final SessionDuties sessions;
     private final TopicRequests topicRequests;
     private final QuorumReport quorum;
@@ -53,6 +54,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     ControllerServiceImpl(
             Proposer proposer,
             ReplicaAdmission admission,
+            AssignmentPlans plans,
             SessionDuties sessions,
             TopicRequests topicRequests,
             QuorumReport quorum,
@@ -60,6 +62,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
             Clock clock) {
         this.proposer = proposer;
         this.admission = admission;
+        this.plans = plans;
         this.sessions = sessions;
         this.topicRequests = topicRequests;
         this.quorum = quorum;
@@ -181,8 +184,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                 responses,
                 () -> {
                     requireActive();
-                    return CompletableFuture.completedFuture(
-                            AssignmentPlans.plan(request.getPlan(), proposer.state().image()));
+                    return plans.plan(request, () -> proposer.state().image());
                 },
                 plan -> PlanAssignmentsResponse.newBuilder().setPlan(plan).build());
     }

@@ -100,6 +100,7 @@ public final class ControllerServices implements AutoCloseable {
                         new ControllerServiceImpl(
                                 proposer,
                                 admission,
+                                new AssignmentPlans(executors.probes()),
                                 sessions,
                                 new TopicRequests(
                                         settings.defaultPartitions(),

@@ -12,6 +12,7 @@ import io.taffrail.model.cluster.TopicImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,24 @@ class TopicDecisionsTest {
         assertThat(create("__groups", 1, 1, Map.of()).refusal()).isEmpty();
         assertThat(create("__taffrail-others", 1, 1, Map.of()).refusal().orElseThrow().field())
                 .contains("topic");
+    }
+
+    @Test
+    void anAssignmentToALeavingBrokerIsRefusedFromLevelFive() {
+        for (int level : List.of(4, 5)) {
+            History log = new History(level).brokers(1, 2);
+            log.apply(new Command.DecommissionBroker(2, false, OptionalLong.empty()));
+            Decision decision =
+                    log.apply(
+                            new Command.CreateTopic(
+                                    new TopicId(7, 7),
+                                    "t",
+                                    0,
+                                    0,
+                                    new TreeMap<>(),
+                                    List.of(List.of(2))));
+            assertThat(decision.refusal().isPresent()).isEqualTo(level == 5);
+        }
     }
 
     @Test

@@ -41,11 +41,11 @@ class BalancePlanPropertyTest {
                         new TopicEntry(TOPIC, "t", new TreeMap<>(), PartitionerType.MURMUR2, 3)));
     }
 
-    private static DirectoryId directory(int brokerId) {
+    static DirectoryId directory(int brokerId) {
         return new DirectoryId(new UUID(1, brokerId));
     }
 
-    private static BrokerEntry broker(int id, int racks) {
+    static BrokerEntry broker(int id, int racks) {
         return new BrokerEntry(
                 id,
                 id + 1,
@@ -145,7 +145,7 @@ class BalancePlanPropertyTest {
             @ForAll long seed) {
         int brokers = used + added;
         MetadataImage image = cluster(brokers, used, 0, partitions, factor, seed);
-        BalancePlan plan = BalancePlan.of(image, any -> true, UNLIMITED);
+        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
         Map<Integer, List<Integer>> targets = after(image, plan);
         assertThat(targets.values())
                 .allSatisfy(ids -> assertThat(new HashSet<>(ids)).hasSize(factor));
@@ -156,7 +156,9 @@ class BalancePlanPropertyTest {
 
     /** Returns how many replicas brokers have above their share. No plan needs fewer moves. */
     private static int tooMany(MetadataImage image, int brokers, int replicas) {
-        int[] counts = replicas(after(image, new BalancePlan(List.of(), 0)), brokers);
+        int[] counts =
+                replicas(
+                        after(image, new BalancePlan(List.of(), 0, List.of(), List.of())), brokers);
         int share = replicas / brokers;
         int larger = replicas % brokers;
         int excess = 0;
@@ -174,7 +176,7 @@ class BalancePlanPropertyTest {
             @ForAll @IntRange(min = 0, max = 40) int partitions,
             @ForAll long seed) {
         MetadataImage image = cluster(9, 6, racks, partitions, 3, seed);
-        BalancePlan plan = BalancePlan.of(image, any -> true, UNLIMITED);
+        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
         Map<Integer, List<Integer>> targets = after(image, plan);
         image.forEachPartition(
                 each -> assertThat(racks(targets.get(each.partition()), racks)).isEqualTo(racks));
@@ -188,21 +190,24 @@ class BalancePlanPropertyTest {
     void onlySoManyPartitionsChange(
             @ForAll @IntRange(min = 0, max = 20) int atMost, @ForAll long seed) {
         MetadataImage image = cluster(6, 3, 0, 30, 2, seed);
-        BalancePlan plan = BalancePlan.of(image, any -> true, atMost);
+        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, atMost);
         assertThat(plan.assignments()).hasSizeLessThanOrEqualTo(atMost);
-        assertThat(BalancePlan.of(image, each -> each.partition() < 3, UNLIMITED).assignments())
+        assertThat(
+                        BalancePlan.of(image, Sizes.NONE, each -> each.partition() < 3, UNLIMITED)
+                                .assignments())
                 .allSatisfy(each -> assertThat(each.partition()).isLessThan(3));
     }
 
     @Property(tries = 50)
     void whatIsEvenStaysAndTheSameImageGivesTheSamePlan(@ForAll long seed) {
         MetadataImage image = cluster(7, 5, 2, 30, 3, seed);
-        BalancePlan plan = BalancePlan.of(image, any -> true, UNLIMITED);
-        assertThat(BalancePlan.of(image, any -> true, UNLIMITED)).isEqualTo(plan);
+        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
+        assertThat(BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED)).isEqualTo(plan);
         MetadataImage even = brokers(7, 2);
         for (Map.Entry<Integer, List<Integer>> each : after(image, plan).entrySet()) {
             even = add(even, each.getKey(), each.getValue());
         }
-        assertThat(BalancePlan.of(even, any -> true, UNLIMITED).assignments()).isEmpty();
+        assertThat(BalancePlan.of(even, Sizes.NONE, any -> true, UNLIMITED).assignments())
+                .isEmpty();
     }
 }

@@ -53,7 +53,13 @@ class FactorPlanPropertyTest {
                                 assertThat(targets.get(before.partition()))
                                         .hasSize(3)
                                         .doesNotHaveDuplicates()
-                                        .startsWith(before.target().get(0)));
+                                        .containsAll(before.target()));
+        assertThat(
+                        spread(
+                                targets.values().stream().map(ids -> ids.subList(0, 1)).toList(),
+                                brokers))
+                .as("leaders")
+                .isLessThanOrEqualTo(1);
         assertThat(plan.addedReplicas()).isEqualTo(2 * partitions);
         int before = spread(after(image, new FactorPlan(List.of(), 0)).values(), brokers);
         assertThat(spread(targets.values(), brokers)).isLessThanOrEqualTo(Math.max(2, before));

@@ -3,11 +3,11 @@ package io.taffrail.controller.placement;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -48,12 +48,7 @@ class ReplicaPlacerPropertyTest {
     }
 
     private static List<List<ReplicaPlace>> place(MetadataImage image, int partitions, int factor) {
-        ReplicaPlacer placer = new ReplicaPlacer(image);
-        List<List<ReplicaPlace>> places = new ArrayList<>();
-        for (int i = 0; i < partitions; i++) {
-            places.add(placer.place(factor));
-        }
-        return places;
+        return new ReplicaPlacer(image).place(new TopicId(1, 1), partitions, factor);
     }
 
     private static int spread(Map<?, Integer> counts, int of) {

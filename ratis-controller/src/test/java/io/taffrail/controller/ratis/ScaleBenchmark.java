@@ -6,6 +6,7 @@ import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
 import io.taffrail.controller.decide.MisplacedLeaders;
 import io.taffrail.controller.placement.BalancePlan;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
@@ -57,7 +58,8 @@ public final class ScaleBenchmark {
         double read = bestMillis(() -> decoded(snapshot));
         double look = bestMillis(() -> MisplacedLeaders.find(state, id -> true, 50));
         double drain = bestMillis(() -> drain(1));
-        double plan = bestMillis(() -> BalancePlan.of(state.image(), any -> true, 1_000));
+        double plan =
+                bestMillis(() -> BalancePlan.of(state.image(), Sizes.NONE, any -> true, 1_000));
         System.out.printf(
                 "%,d partitions: heap %d MiB, built in %.1f s, fencing a leader of %,d %.0f ms,"
                         + " snapshot %.1f MiB written in %.0f ms, read in %.0f ms; looking for"

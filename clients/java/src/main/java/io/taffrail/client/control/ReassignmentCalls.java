@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.taffrail.api.v1.AcceptLossRequest;
 import io.taffrail.api.v1.AcceptLossResult;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.BrokerBytes;
 import io.taffrail.api.v1.CancelReassignment;
 import io.taffrail.api.v1.ElectLeadersRequest;
 import io.taffrail.api.v1.ElectLeadersResult;
@@ -143,7 +144,17 @@ public final class ReassignmentCalls {
     private static ReassignmentPlan plan(PlanReassignmentResponse answer) {
         return new ReassignmentPlan(
                 answer.getReassignmentsList().stream().map(ReassignmentCalls::proposal).toList(),
-                answer.getMovedReplicaCount());
+                answer.getMovedReplicaCount(),
+                answer.getBrokersList().stream().map(ReassignmentCalls::bytes).toList(),
+                answer.getWarningsList());
+    }
+
+    private static ReassignmentPlan.BrokerBytes bytes(BrokerBytes broker) {
+        return new ReassignmentPlan.BrokerBytes(
+                broker.getBrokerId(),
+                broker.getBeforeBytes(),
+                broker.getAfterBytes(),
+                broker.getIncomingBytes());
     }
 
     private static PartitionReassignment proposal(

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.grpc.Context;
+import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.DiskSpace;
+import io.taffrail.api.internal.v1.PartitionProgress;
+import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
+import io.taffrail.api.internal.v1.TopicSizes;
+import io.taffrail.api.v1.DescribeBrokerRequest;
+import io.taffrail.api.v1.DirectoryDescription;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.TopicImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Collector of the sizes of partitions and the space on disks, which the controllers need for a
+ * balance and do not know. Thread-safe.
+ */
+final class SizeSurvey {
+    private static final long UNKNOWN = -1;
+
+    private final ProgressReports progress;
+    private final ClusterQueries cluster;
+    private final Executor executor;
+
+    SizeSurvey(ProgressReports progress, ClusterQueries cluster, Executor executor) {
+        this.progress = progress;
+        this.cluster = cluster;
+        this.executor = executor;
+    }
+
+    /**
+     * Returns a request with the figures. Asks twice if some are missing, because a first call also
+     * has to connect.
+     */
+    CompletableFuture<PlanAssignmentsRequest.Builder> measure(MetadataImage image) {
+        Executor inCall = Context.current().fixedContextExecutor(executor);
+        return ask(image, inCall)
+                .thenComposeAsync(
+                        first ->
+                                isComplete(first, image)
+                                        ? CompletableFuture.completedFuture(first)
+                                        : ask(image, inCall),
+                        inCall);
+    }
+
+    private static boolean isComplete(PlanAssignmentsRequest.Builder figures, MetadataImage image) {
+        return figures.getDisksCount()
+                        == image.brokers().stream().filter(BrokerEntry::active).count()
+                && figures.getSizesList().stream()
+                        .noneMatch(topic -> topic.getLogBytesList().contains(UNKNOWN));
+    }
+
+    private CompletableFuture<PlanAssignmentsRequest.Builder> ask(
+            MetadataImage image, Executor inCall) {
+        List<PartitionEntry> partitions = new ArrayList<>();
+        image.forEachPartition(partitions::add);
+        var disks = image.brokers().stream().filter(BrokerEntry::active).map(this::disk).toList();
+        return progress.of(partitions)
+                .thenCombineAsync(
+                        CompletableFuture.allOf(disks.toArray(CompletableFuture<?>[]::new)),
+                        (reports, all) -> {
+                            PlanAssignmentsRequest.Builder figures =
+                                    PlanAssignmentsRequest.newBuilder();
+                            for (TopicId topicId : image.topicIdsByName().values()) {
+                                figures.addSizes(
+                                        sizes(image.topic(topicId).orElseThrow(), reports));
+                            }
+                            disks.forEach(disk -> disk.join().ifPresent(figures::addDisks));
+                            return figures;
+                        },
+                        inCall);
+    }
+
+    private static TopicSizes sizes(TopicImage topic, ProgressReports.Reports reports) {
+        TopicSizes.Builder sizes =
+                TopicSizes.newBuilder()
+                        .setTopicId(TopicIdTranslator.toProto(topic.topic().topicId()));
+        for (PartitionEntry partition : topic.partitions()) {
+            sizes.addLogBytes(
+                    reports.of(partition).map(PartitionProgress::getLogBytes).orElse(UNKNOWN));
+        }
+        return sizes.build();
+    }
+
+    private CompletableFuture<Optional<DiskSpace>> disk(BrokerEntry broker) {
+        return cluster.broker(
+                        DescribeBrokerRequest.newBuilder().setBrokerId(broker.brokerId()).build())
+                .thenApply(
+                        answer ->
+                                answer.getBroker().getDirectoriesList().stream()
+                                        .filter(directory -> directory.getTotalBytes() > 0)
+                                        .findFirst()
+                                        .map(directory -> space(broker, directory)));
+    }
+
+    private static DiskSpace space(BrokerEntry broker, DirectoryDescription directory) {
+        return DiskSpace.newBuilder()
+                .setBrokerId(broker.brokerId())
+                .setTotalBytes(directory.getTotalBytes())
+                .setUsableBytes(directory.getFreeBytes() - directory.getReserveBytes())
+                .build();
+    }
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.reassign;
+
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.ReassignmentPlan;
+import io.taffrail.client.control.Reply;
+import java.io.IOException;
+import java.util.Set;
+
+/** Display of a plan that would balance the cluster. */
+record BalanceReport(Reply<ReassignmentPlan> reply, Streams streams) {
+    void showAsText() throws IOException {
+        if (!plan().reassignments().isEmpty()) {
+            Table table = new Table("PARTITION", "TO");
+            for (PartitionReassignment each : plan().reassignments()) {
+                table.row(each.partition(), Moves.ids(each.target().orElseThrow()));
+            }
+            table.writeTo(streams.out());
+            streams.out().write('\n');
+        }
+        if (!plan().brokers().isEmpty()) {
+            brokers().writeTo(streams.out());
+        }
+        summarize();
+    }
+
+    /**
+     * Shows the plan as JSON. By default it has no further fields, because {@code --file} of
+     * released builds refuses them.
+     */
+    void showAsJson(boolean withBytes) throws IOException {
+        ProtoJson.printWithout(
+                streams.out(), reply, withBytes ? Set.of() : Set.of("brokers", "warnings"));
+        if (!withBytes && !plan().brokers().isEmpty()) {
+            brokers().lines().forEach(streams.err()::println);
+        }
+        summarize();
+    }
+
+    /** Says what the plan did not know or could not do. */
+    void warn() {
+        if (plan().brokers().isEmpty()) {
+            streams.err()
+                    .println(
+                            "warning: the plan ignores sizes and free disk space, because a node runs an older version");
+        }
+        plan().warnings().forEach(warning -> streams.err().println("warning: " + warning));
+    }
+
+    void sayThatNothingMoves() {
+        streams.err()
+                .println(
+                        plan().warnings().isEmpty()
+                                ? "nothing to move: replicas and leaders are already balanced"
+                                : "nothing can be moved at present");
+    }
+
+    private ReassignmentPlan plan() {
+        return reply.value();
+    }
+
+    private Table brokers() {
+        Table table = new Table("BROKER", "BYTES BEFORE", "BYTES AFTER", "TO COPY");
+        for (ReassignmentPlan.BrokerBytes broker : plan().brokers()) {
+            table.row(
+                    broker.brokerId(),
+                    broker.beforeBytes(),
+                    broker.afterBytes(),
+                    broker.incomingBytes());
+        }
+        return table;
+    }
+
+    private void summarize() {
+        warn();
+        streams.err()
+                .println(
+                        "dry run: partitions to change: %d, replicas to copy: %d"
+                                .formatted(
+                                        plan().reassignments().size(), plan().movedReplicaCount()));
+    }
+}

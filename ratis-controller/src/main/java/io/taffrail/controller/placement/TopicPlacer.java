@@ -1,0 +1,323 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.placement;
+
+import static io.taffrail.model.Invariants.check;
+
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionEntry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Chooser of brokers for the new replicas of a topic. It spreads each partition over the racks, and
+ * the topic's replicas, leaders and heirs over the brokers. The load of other topics decides only
+ * who gets the remainder. A partition that is being moved counts at its target.
+ *
+ * <p>Decisions use it from {@link FeatureLevel#TOPIC_SPREAD}, so other results need another level.
+ * For one thread and one decision.
+ */
+final class TopicPlacer {
+    private record Drain(TopicId topicId, int brokerId) {}
+
+    private final MetadataImage image;
+    private final Racks racks;
+    private final Load cluster = new Load();
+    private final SortedSet<Integer> takers = new TreeSet<>();
+    private final Collection<List<Integer>> takersByRack;
+    private final Collection<List<Integer>> takersWhenAliveByRack;
+    private final Map<Drain, List<List<Integer>>> drains = new HashMap<>(); // never iterated
+
+    TopicPlacer(MetadataImage image) {
+        this.image = image;
+        this.racks = new Racks(image);
+        image.forEachPartition(partition -> cluster.add(partition.target(), 0));
+        List<Integer> takersWhenAlive = new ArrayList<>();
+        for (BrokerEntry broker : image.brokers()) {
+            BrokerLoad load = new BrokerLoad(broker);
+            if (load.takesReplicas()) {
+                takers.add(broker.brokerId());
+            }
+            if (load.takesReplicasWhenAlive()) {
+                takersWhenAlive.add(broker.brokerId());
+            }
+        }
+        this.takersByRack = racks.group(takers);
+        this.takersWhenAliveByRack = racks.group(takersWhenAlive);
+    }
+
+    /**
+     * Returns the assignments of new partitions of a topic, which may be new too.
+     *
+     * @param factor at least 1, and allowed by {@link ReplicaPlacer#canPlace}
+     */
+    List<List<Integer>> place(TopicId topicId, int partitions, int factor) {
+        Load topic = loadOf(topicId);
+        List<Slot> slots =
+                Stream.generate(() -> new Slot(topic, cluster, List.of(), 0))
+                        .limit(partitions)
+                        .toList();
+        int absent = Math.max(0, factor - takers.size());
+        List<Seat> followers = new ArrayList<>();
+        for (int position = 0; position < factor; position++) {
+            for (Slot slot : slots) {
+                Seat seat = new Seat(slot, position);
+                boolean mayBeDown =
+                        slot.brokerIds().stream().filter(id -> !takers.contains(id)).count()
+                                < absent;
+                check(
+                        fill(seat, mayBeDown ? takersWhenAliveByRack : takersByRack),
+                        "no broker is left for replica %d of %d",
+                        position,
+                        factor);
+                if (position != Slot.LEADER || factor == 1) {
+                    followers.add(seat);
+                }
+            }
+        }
+        evenOut(topic, followers);
+        return assignments(slots);
+    }
+
+    /**
+     * Returns the assignments of partitions of a topic with another number of replicas, or empty if
+     * too few brokers take replicas.
+     */
+    Optional<List<List<Integer>>> resize(
+            TopicId topicId, List<PartitionEntry> partitions, int factor) {
+        Load topic = loadOf(topicId);
+        List<Slot> slots = slots(topic, partitions);
+        shrink(topic, slots, partitions, factor);
+        List<Seat> added = new ArrayList<>();
+        for (Slot slot : slots) {
+            while (slot.brokerIds().size() < factor) {
+                Seat seat = new Seat(slot, slot.brokerIds().size());
+                if (!fill(seat, takersByRack)) {
+                    return Optional.empty();
+                }
+                added.add(seat);
+            }
+        }
+        evenOut(topic, added);
+        return Optional.of(assignments(slots));
+    }
+
+    /**
+     * Returns a partition's target with another broker instead of this one, or empty if none can
+     * take it.
+     */
+    Optional<List<Integer>> replacing(int brokerId, PartitionEntry partition) {
+        List<Integer> target =
+                drains.computeIfAbsent(new Drain(partition.topicId(), brokerId), this::plan)
+                        .get(partition.partition());
+        return target.contains(brokerId) ? Optional.empty() : Optional.of(target);
+    }
+
+    /**
+     * Plans all partitions of the topic together, although a decision may move only some of them.
+     */
+    private List<List<Integer>> plan(Drain drain) {
+        Load topic = loadOf(drain.topicId());
+        List<Slot> slots = slots(topic, image.topic(drain.topicId()).orElseThrow().partitions());
+        List<Seat> replaced = new ArrayList<>();
+        for (Slot slot : slots) {
+            Seat seat = new Seat(slot, slot.brokerIds().indexOf(drain.brokerId()));
+            if (seat.position() >= 0 && fill(seat, takersByRack)) {
+                replaced.add(seat);
+            }
+        }
+        evenOut(topic, replaced);
+        return assignments(slots);
+    }
+
+    private boolean leaves(int brokerId) {
+        return image.broker(brokerId).filter(BrokerEntry::decommissioning).isPresent();
+    }
+
+    private Load loadOf(TopicId topicId) {
+        Load topic = new Load();
+        image.topic(topicId).stream()
+                .flatMap(found -> found.partitions().stream())
+                .forEach(each -> topic.add(each.target(), 0));
+        return topic;
+    }
+
+    private List<Slot> slots(Load topic, List<PartitionEntry> partitions) {
+        return partitions.stream().map(each -> new Slot(topic, cluster, each.target(), 0)).toList();
+    }
+
+    private static List<List<Integer>> assignments(List<Slot> slots) {
+        return slots.stream().map(Slot::brokerIds).toList();
+    }
+
+    /**
+     * Gives a seat to the best candidate, and to the lowest id among equals. Returns false if all
+     * have the partition.
+     */
+    private boolean fill(Seat seat, Collection<List<Integer>> candidatesByRack) {
+        Slot slot = seat.slot();
+        List<Integer> staying = stayingBeside(seat);
+        int[] worst = {Integer.MAX_VALUE};
+        int[] best = worst;
+        for (List<Integer> rack : candidatesByRack) {
+            int inRack = racks.inRackOf(rack.get(0), staying);
+            if (inRack > best[0]) {
+                continue;
+            }
+            for (int id : rack) {
+                int[] rank = {
+                    inRack,
+                    inRole(slot.topic(), seat, id),
+                    inRole(cluster, seat, id),
+                    slot.topic().replicas(id),
+                    cluster.replicas(id),
+                    id
+                };
+                if (Arrays.compare(rank, best) < 0 && !slot.isOn(id)) {
+                    best = rank;
+                }
+            }
+        }
+        if (best == worst) {
+            return false;
+        }
+        slot.put(seat.position(), best[best.length - 1]);
+        return true;
+    }
+
+    /**
+     * Returns the other brokers of a seat's partition, without those that are being decommissioned.
+     */
+    private List<Integer> stayingBeside(Seat seat) {
+        List<Integer> all = seat.slot().brokerIds();
+        return all.stream()
+                .filter(id -> all.indexOf(id) != seat.position() && !leaves(id))
+                .toList();
+    }
+
+    /** Returns how often a broker has the role that comes with a seat. */
+    private static int inRole(Load load, Seat seat, int brokerId) {
+        return switch (seat.position()) {
+            case Slot.LEADER -> load.leaders(brokerId);
+            case Slot.HEIR -> load.inherits(brokerId, seat.slot().leader());
+            default -> 0;
+        };
+    }
+
+    /**
+     * Corrects the choices of {@link #fill}, which sees one partition at a time. For example, the
+     * last partitions may all be on the emptiest broker already.
+     */
+    private void evenOut(Load topic, List<Seat> filled) {
+        levelReplicas(topic, filled, (seat, id) -> !seat.slot().original().contains(id));
+        new LeaderBalancer(cluster, takers)
+                .run(filled.stream().map(Seat::slot).distinct().toList());
+    }
+
+    /**
+     * Evens out the topic's replicas, if possible without harm to leaders and heirs, and then the
+     * total.
+     */
+    private void levelReplicas(Load topic, List<Seat> open, BiPredicate<Seat, Integer> eligible) {
+        List<Seat> seats = open.stream().filter(seat -> takers.contains(seat.holder())).toList();
+        BiPredicate<Seat, Integer> harmless =
+                eligible.and((seat, id) -> keepsRoles(topic, seat, id));
+        level(seats, topic, harmless.and((seat, id) -> keepsRoles(cluster, seat, id)));
+        level(seats, topic, harmless);
+        level(seats, topic, eligible);
+        // Only the remainder of the topic can go elsewhere, so a few seats are enough.
+        level(
+                seats.subList(Math.max(0, seats.size() - 10 * takers.size()), seats.size()),
+                cluster,
+                harmless.and((seat, id) -> topic.replicas(id) < topic.replicas(seat.holder())));
+    }
+
+    private static boolean keepsRoles(Load load, Seat seat, int taker) {
+        return seat.position() > Slot.HEIR
+                || inRole(load, seat, taker) < inRole(load, seat, seat.holder());
+    }
+
+    private void level(List<Seat> seats, Load load, BiPredicate<Seat, Integer> allowed) {
+        LongSummaryStatistics counts =
+                takers.stream().mapToLong(load::replicas).summaryStatistics();
+        if (!seats.isEmpty() && counts.getMax() - counts.getMin() > 1) {
+            Chains.level(
+                    seats,
+                    load::replicas,
+                    this::inEqualOrBetterRacks,
+                    (seat, id) -> !seat.slot().isOn(id) && allowed.test(seat, id));
+        }
+    }
+
+    private List<Integer> inEqualOrBetterRacks(Seat seat) {
+        List<Integer> staying = stayingBeside(seat);
+        int inRack = racks.inRackOf(seat.holder(), staying);
+        List<Integer> candidates = new ArrayList<>();
+        for (List<Integer> rack : takersByRack) {
+            if (racks.inRackOf(rack.get(0), staying) <= inRack) {
+                candidates.addAll(rack);
+            }
+        }
+        return candidates;
+    }
+
+    /**
+     * Removes the replicas above the factor, and chooses among those in sync so that the rest is
+     * even.
+     */
+    private void shrink(Load topic, List<Slot> slots, List<PartitionEntry> partitions, int factor) {
+        Map<Seat, List<Integer>> alternatives = new LinkedHashMap<>();
+        for (int i = 0; i < slots.size(); i++) {
+            Slot slot = slots.get(i);
+            PartitionEntry partition = partitions.get(i);
+            while (slot.brokerIds().size() > factor) {
+                dropOne(slot, partition);
+            }
+            List<Integer> inSync =
+                    slot.original().stream().filter(partition.isr()::contains).toList();
+            IntStream.range(Slot.HEIR, slot.brokerIds().size())
+                    .mapToObj(position -> new Seat(slot, position))
+                    .filter(
+                            seat ->
+                                    slot.original().size() > factor
+                                            && !partition.isLedBy(seat.holder()))
+                    .forEach(seat -> alternatives.put(seat, inSync));
+        }
+        levelReplicas(
+                topic,
+                List.copyOf(alternatives.keySet()),
+                (seat, id) -> alternatives.get(seat).contains(id));
+    }
+
+    /**
+     * Removes the replica that a partition can best do without. Prefers one on a leaving broker,
+     * then one that is not in sync, then one that does not lead, then one on a rack with other
+     * replicas, then the last.
+     */
+    private void dropOne(Slot slot, PartitionEntry partition) {
+        Comparator<Integer> leastNeeded =
+                Comparator.comparing((Integer id) -> !leaves(id))
+                        .thenComparing(id -> partition.isr().contains(id))
+                        .thenComparing(id -> id == slot.leader() || partition.isLedBy(id))
+                        .thenComparingInt(id -> -racks.inRackOf(id, slot.brokerIds()))
+                        .thenComparingInt(id -> -slot.brokerIds().indexOf(id));
+        int dropped = Collections.min(slot.brokerIds(), leastNeeded);
+        slot.assign(slot.brokerIds().stream().filter(id -> id != dropped).toList());
+    }
+}
