@@ -50,9 +50,15 @@ public final class CompactionNeed {
         return dueMs == Long.MIN_VALUE || dueMs == Long.MAX_VALUE ? dueMs : dueMs - 1;
     }
 
-    /** Returns the size of the closed segments that wait for their first pass. */
+    /**
+     * Returns the size of the closed segments that wait for their first pass, for whatever reason.
+     */
     public long backlogBytes() {
-        return schedule().dirtyBytes();
+        List<Segment> all = log.segments();
+        return all.subList(0, all.size() - 1).stream()
+                .filter(segment -> segment.endOffset() > log.compactedEndOffset())
+                .mapToLong(segment -> segment.summary().logBytes())
+                .sum();
     }
 
     CompactionSchedule schedule() {

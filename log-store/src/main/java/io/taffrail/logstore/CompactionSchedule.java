@@ -26,10 +26,6 @@ record CompactionSchedule(
 
     private static final int CHEAP_BYTES = 4 << 20;
 
-    long dirtyBytes() {
-        return dirty.stream().mapToLong(SegmentSummary::logBytes).sum();
-    }
-
     /** Returns the end of the dirty segments that are older than min.compaction.lag.ms, or 0. */
     long endOffsetAt(long nowMs) {
         return dirty.stream()

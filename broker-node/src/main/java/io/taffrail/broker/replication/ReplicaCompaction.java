@@ -145,7 +145,8 @@ public final class ReplicaCompaction implements AutoCloseable {
         if (failed.remove(log) != null) {
             LOG.info("{}: compaction works again", log.partition());
         }
-        // A backlog is due early if the disk gets full, of which the log does not learn.
+        // Nothing wakes a backlog when a checkpoint releases it from the journal, or the disk
+        // fills.
         return log.compactionNeed().backlogBytes() > 0 ? AGAIN : log.compactionNeed().idleUntilMs();
     }
 
