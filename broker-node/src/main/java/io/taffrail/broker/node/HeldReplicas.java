@@ -258,7 +258,7 @@ record HeldReplicas(
 
     /** Sets the throttle to the limit in the metadata, or to {@code configured} if it has none. */
     void throttleAs(MetadataImage image, long configured) {
-        long limit = image.moveThrottle().orElse(configured);
+        long limit = image.moveThrottleInEffect().orElse(configured);
         throttle.setBytesPerSecond(limit == 0 ? CatchUpThrottle.UNLIMITED : limit);
     }
 }

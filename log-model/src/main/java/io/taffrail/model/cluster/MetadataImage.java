@@ -96,6 +96,19 @@ public final class MetadataImage {
         return moveThrottle;
     }
 
+    /**
+     * Returns {@link #moveThrottle} only while a partition moves, because a decommissioning that is
+     * stuck keeps its throttle, and must not slow the replicas that catch up after a restart.
+     */
+    public OptionalLong moveThrottleInEffect() {
+        boolean applies =
+                moveThrottle().isPresent()
+                        && topicIdsByName().values().stream()
+                                .flatMap(id -> topic(id).orElseThrow().partitions().stream())
+                                .anyMatch(PartitionEntry::moving);
+        return applies ? moveThrottle() : OptionalLong.empty();
+    }
+
     /** Returns the rules and quotas. It is the same object until they change. */
     public AccessPolicy access() {
         return access;

@@ -13,6 +13,7 @@ import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 
 /**
  * Decision that moves replicas off a broker, a few at a time. It chooses replicas and targets from
@@ -110,10 +111,17 @@ public final class DrainDecision {
     /**
      * Returns partitions that cannot leave a broker at present, because no other broker takes them
      * or their move is stalled. A move that will get another target is not stuck.
+     *
+     * @param mayGiveUp whether the moves to a broker would get another target
      */
-    public static List<PartitionEntry> stuck(ControllerState state, int brokerId, int atMost) {
+    public static List<PartitionEntry> stuck(
+            ControllerState state, int brokerId, int atMost, Predicate<BrokerEntry> mayGiveUp) {
         ReplicaPlacer placer = new ReplicaPlacer(state.image());
-        List<Integer> all = state.image().brokers().stream().map(BrokerEntry::brokerId).toList();
+        List<Integer> all =
+                state.image().brokers().stream()
+                        .filter(mayGiveUp)
+                        .map(BrokerEntry::brokerId)
+                        .toList();
         DrainBroker atLast = new DrainBroker(brokerId, atMost, all);
         List<PartitionEntry> stuck = new ArrayList<>();
         for (TopicImage topic : Draft.topics(state.image())) {

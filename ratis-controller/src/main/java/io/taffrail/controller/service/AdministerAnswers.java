@@ -19,9 +19,13 @@ import io.taffrail.model.cluster.PartitionEntry;
 final class AdministerAnswers {
     private static final int MAX_STUCK = 1_000;
 
-    private AdministerAnswers() {}
+    private final ClusterUpkeep upkeep;
 
-    static AdministerResponse of(AdministerRequest request, Applied applied) {
+    AdministerAnswers(ClusterUpkeep upkeep) {
+        this.upkeep = upkeep;
+    }
+
+    AdministerResponse of(AdministerRequest request, Applied applied) {
         AdministerResponse.Builder response =
                 AdministerResponse.newBuilder()
                         .addAllChanges(MetadataTranslator.toProtos(applied.decision().changes()));
@@ -34,7 +38,7 @@ final class AdministerAnswers {
         }
         if (request.hasDecommissionBroker() && !request.getDecommissionBroker().getCancel()) {
             int brokerId = request.getDecommissionBroker().getBrokerId();
-            DrainDecision.stuck(after, brokerId, MAX_STUCK)
+            DrainDecision.stuck(after, brokerId, MAX_STUCK, upkeep::mayGiveUp)
                     .forEach(stuck -> response.addStuckPartitions(name(stuck, after)));
         }
         return response.build();

@@ -12,12 +12,15 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +55,8 @@ final class ClusterUpkeep {
     private final ReplicaAdmission admission;
     private final SortedMap<Integer, Alive> alive = new TreeMap<>();
     private final SortedMap<Integer, Long> unableSince = new TreeMap<>(); // to take replicas
+    private final Set<Integer> givenUpAsFull = new HashSet<>();
+    private final Set<Integer> filledBefore = ConcurrentHashMap.newKeySet();
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
     private volatile String lastRefusal = "";
     private long nextLook;
@@ -144,7 +149,31 @@ final class ClusterUpkeep {
                         .toList();
         unableSince.keySet().retainAll(unable);
         unable.forEach(id -> unableSince.putIfAbsent(id, now));
-        return unable.stream().filter(id -> now - unableSince.get(id) >= GIVE_UP_AFTER).toList();
+        if (state.image().brokers().stream().noneMatch(BrokerEntry::decommissioning)) {
+            givenUpAsFull.clear();
+            filledBefore.clear();
+        }
+        givenUpAsFull.stream().filter(id -> !unable.contains(id)).forEach(filledBefore::add);
+        List<Integer> givenUp = new ArrayList<>();
+        for (int id : unable) {
+            BrokerEntry broker = state.image().broker(id).orElseThrow();
+            if (now - unableSince.get(id) >= GIVE_UP_AFTER && mayGiveUp(broker)) {
+                givenUp.add(id);
+                if (broker.readOnly()) {
+                    givenUpAsFull.add(id);
+                }
+            }
+        }
+        return givenUp;
+    }
+
+    /**
+     * Returns whether moves to a broker may get another target. Not if it has filled up for the
+     * second time: a replica that fits nowhere would otherwise fill the brokers in turn, without
+     * end. Any thread.
+     */
+    boolean mayGiveUp(BrokerEntry broker) {
+        return !(broker.active() && broker.readOnly() && filledBefore.contains(broker.brokerId()));
     }
 
     private static boolean isUnable(BrokerEntry broker) {

@@ -44,6 +44,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
 
     private final Proposer proposer;
     private final ReplicaAdmission admission;
+    private final AdministerAnswers answers;
     private final AssignmentPlans plans;
     private final SessionDuties sessions;
     private final TopicRequests topicRequests;
@@ -54,6 +55,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     ControllerServiceImpl(
             Proposer proposer,
             ReplicaAdmission admission,
+            AdministerAnswers answers,
             AssignmentPlans plans,
             SessionDuties sessions,
             TopicRequests topicRequests,
@@ -62,6 +64,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
             Clock clock) {
         this.proposer = proposer;
         this.admission = admission;
+        this.answers = answers;
         this.plans = plans;
         this.sessions = sessions;
         this.topicRequests = topicRequests;
@@ -122,7 +125,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
             answer(
                     responses,
                     () -> finalizeFeatureLevel(TopicRequests.validateOnly(request)),
-                    applied -> AdministerAnswers.of(request, applied));
+                    applied -> answers.of(request, applied));
         } else if (request.hasReplaceDisk()) {
             sessions.run( // its thread knows the sessions
                     () -> {
@@ -146,7 +149,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                     Command command = topicRequests.command(request, proposer.state().image());
                     return dryRun ? decideOnly(command) : propose(command);
                 },
-                applied -> AdministerAnswers.of(request, applied));
+                applied -> answers.of(request, applied));
     }
 
     /**

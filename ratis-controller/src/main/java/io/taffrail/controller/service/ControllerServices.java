@@ -87,19 +87,16 @@ public final class ControllerServices implements AutoCloseable {
                         executors.probes(),
                         probe,
                         settings.replaceLostDisks());
+        ClusterUpkeep upkeep = new ClusterUpkeep(proposer, admission);
         this.duties =
                 new ActiveDuties(
-                        quorum,
-                        proposer,
-                        sessions,
-                        new ClusterUpkeep(proposer, admission),
-                        settings.topicDefaults(),
-                        clock);
+                        quorum, proposer, sessions, upkeep, settings.topicDefaults(), clock);
         this.services =
                 List.of(
                         new ControllerServiceImpl(
                                 proposer,
                                 admission,
+                                new AdministerAnswers(upkeep),
                                 new AssignmentPlans(executors.probes()),
                                 sessions,
                                 new TopicRequests(

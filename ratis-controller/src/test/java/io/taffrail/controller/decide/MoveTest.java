@@ -341,13 +341,13 @@ class MoveTest {
         }
         decommission(2, false);
         assertThat(history.apply(new Command.DrainBroker(2, 10)).changes()).isEmpty();
-        assertThat(DrainDecision.stuck(history.state(), 2, 10)).hasSize(1);
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true)).hasSize(1);
         history.unfence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10)).isEmpty();
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true)).isEmpty();
         history.apply(new Command.DrainBroker(2, 10));
         assertThat(history.partition().adding()).containsExactly(5);
         history.fence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10))
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true))
                 .as("the move waits for a dead broker")
                 .hasSize(1);
     }
@@ -451,7 +451,7 @@ class MoveTest {
         drain(1);
 
         assertThat(history.partition().removing()).containsExactly(1);
-        assertThat(DrainDecision.stuck(history.state(), 1, 10))
+        assertThat(DrainDecision.stuck(history.state(), 1, 10, broker -> true))
                 .extracting(PartitionEntry::topicId)
                 .containsExactly(new TopicId(9, 9));
     }

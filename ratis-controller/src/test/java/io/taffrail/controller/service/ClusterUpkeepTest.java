@@ -347,8 +347,55 @@ class ClusterUpkeepTest {
 
         pass(Duration.ofSeconds(59));
         assertThat(partition("t").adding()).containsExactly(2);
-        assertThat(DrainDecision.stuck(log.state, 1, 10)).isEmpty();
+        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp)).isEmpty();
         pass(Duration.ofSeconds(2));
         assertThat(partition("t").adding()).containsExactly(3);
+    }
+
+    @Test
+    void aReplicaThatFitsNowhereDoesNotFillTheBrokersInTurnForEver() {
+        apply(new Command.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
+        start(1);
+        start(2);
+        start(3);
+        topic("t", 1);
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
+        upkeep.begin(now);
+        for (int round = 0; round < 2; round++) {
+            pass(Duration.ofSeconds(1));
+            int target = partition("t").adding().get(0);
+            setFull(target, true);
+            pass(Duration.ofSeconds(61));
+            assertThat(partition("t").adding()).doesNotContain(target);
+            setFull(target, false);
+        }
+        int last = partition("t").adding().get(0);
+        setFull(last, true);
+        pass(Duration.ofSeconds(120));
+        assertThat(partition("t").adding()).containsExactly(last);
+        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp)).hasSize(1);
+    }
+
+    @Test
+    void theThrottleOfADecommissioningAppliesOnlyWhileSomethingMoves() {
+        start(1);
+        topic("t", 1);
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.of(100)));
+        upkeep.begin(now);
+        pass(Duration.ofSeconds(1));
+        assertThat(log.state.image().moveThrottleInEffect()).isEmpty();
+        start(2);
+        pass(Duration.ofSeconds(1));
+        assertThat(log.state.image().moveThrottleInEffect()).hasValue(100);
+    }
+
+    private void setFull(int brokerId, boolean full) {
+        apply(
+                new Command.ChangeBrokerState(
+                        brokerId,
+                        epoch(brokerId).orElseThrow(),
+                        full,
+                        new TreeSet<>(),
+                        new TreeSet<>()));
     }
 }
