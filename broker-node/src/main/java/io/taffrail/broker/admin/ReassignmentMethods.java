@@ -66,7 +66,6 @@ final class ReassignmentMethods {
                     TopicChangeChecks.MAX_REPLICAS,
                     "replication_factor");
             InvalidArgument.unlessWithin(1, request.getTopicsCount(), 1, "topics");
-            return askForPlan(PlanAssignmentsRequest.newBuilder().setPlan(request));
         }
         MetadataImage image = view.image();
         NoMetadata.refuse(image);

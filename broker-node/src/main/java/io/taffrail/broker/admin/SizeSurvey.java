@@ -22,7 +22,7 @@ import java.util.concurrent.Executor;
 
 /**
  * Collector of the sizes of partitions and the space on disks, which the controllers need for a
- * balance and do not know. Thread-safe.
+ * plan and do not know. Thread-safe.
  */
 final class SizeSurvey {
     private static final long UNKNOWN = -1;

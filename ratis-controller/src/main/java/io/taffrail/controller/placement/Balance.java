@@ -8,9 +8,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.function.BiPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 final class Balance {
     private final Racks racks;
     private final Load cluster;
-    private final SortedMap<Integer, Room> rooms;
+    private final NavigableMap<Integer, Room> rooms;
     private final List<Slot> slots;
     private final Map<Load, List<Slot>> topics;
 
@@ -27,7 +27,7 @@ final class Balance {
      * @param rooms brokers that may give replicas, or take them
      * @param slots partitions that may be changed
      */
-    Balance(Racks racks, Load cluster, SortedMap<Integer, Room> rooms, List<Slot> slots) {
+    Balance(Racks racks, Load cluster, NavigableMap<Integer, Room> rooms, List<Slot> slots) {
         this.racks = racks;
         this.cluster = cluster;
         this.rooms = rooms;
@@ -76,8 +76,14 @@ final class Balance {
                 : room.admits(slot.bytes());
     }
 
+    /**
+     * Returns whether racks and room allow a move. A partition that gets more replicas keeps its
+     * old ones.
+     */
     boolean mayMove(Slot slot, int from, int to) {
-        return fits(slot, to) && racks.allow(slot, from, to);
+        boolean stays =
+                slot.brokerIds().size() > slot.original().size() && slot.original().contains(from);
+        return !stays && fits(slot, to) && racks.allow(slot, from, to);
     }
 
     void move(Slot slot, int from, int to) {

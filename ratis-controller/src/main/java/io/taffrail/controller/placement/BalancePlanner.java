@@ -11,9 +11,9 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -42,7 +42,7 @@ final class BalancePlanner {
     private final Sizes sizes;
     private final boolean sizesKnown;
     private final Load cluster = new Load();
-    private final SortedMap<Integer, Room> rooms = new TreeMap<>();
+    private final NavigableMap<Integer, Room> rooms = new TreeMap<>();
     private final Map<Slot, PartitionEntry> partitions = new LinkedHashMap<>();
     private final Map<Obstacle, List<PartitionEntry>> leftOut = new TreeMap<>();
 

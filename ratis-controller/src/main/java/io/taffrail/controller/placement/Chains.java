@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.SortedMap;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.function.BiPredicate;
 import java.util.function.Function;
@@ -26,7 +26,7 @@ final class Chains {
     private final ToLongFunction<Integer> count;
     private final Function<Seat, List<Integer>> candidates;
     private final BiPredicate<Seat, Integer> allowed;
-    private final SortedMap<Integer, Deque<Seat>> seatsByBroker = new TreeMap<>();
+    private final NavigableMap<Integer, Deque<Seat>> seatsByBroker = new TreeMap<>();
 
     private Chains(
             ToLongFunction<Integer> count,

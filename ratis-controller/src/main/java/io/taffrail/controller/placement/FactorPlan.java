@@ -11,8 +11,8 @@ import java.util.Optional;
 
 /**
  * Assignments that change the number of replicas of a topic's partitions. Replicas that stay are
- * not moved. New ones are placed like those of new partitions. Partitions that get replicas may get
- * another preferred leader.
+ * not moved. New ones are placed like those of new partitions, and by size where that is known.
+ * Partitions that get replicas may get another preferred leader.
  *
  * @param assignments changed assignments, by partition
  * @param addedReplicas number of replicas to copy
@@ -30,14 +30,14 @@ public record FactorPlan(List<Assignment> assignments, int addedReplicas) {
      * @return the plan, or empty if too few brokers take new replicas
      */
     public static Optional<FactorPlan> of(
-            MetadataImage image, TopicImage topic, int replicationFactor, int atMost) {
+            MetadataImage image, Sizes sizes, TopicImage topic, int replicationFactor, int atMost) {
         List<PartitionEntry> partitions =
                 topic.partitions().stream()
                         .filter(each -> each.target().size() != replicationFactor)
                         .limit(atMost)
                         .toList();
         return new TopicPlacer(image)
-                .resize(topic.topic().topicId(), partitions, replicationFactor)
+                .resize(topic.topic().topicId(), partitions, replicationFactor, sizes)
                 .map(targets -> withTargets(partitions, targets));
     }
 

@@ -9,6 +9,8 @@ import java.util.Optional;
  * that arrive, because all moves run at the same time. For one thread.
  */
 final class Room {
+    private static final long UNLIMITED = Long.MAX_VALUE / 2; // can grow without an overflow
+
     private final boolean full;
     private long leftBytes;
     private long toFreeBytes;
@@ -16,7 +18,7 @@ final class Room {
 
     Room(BrokerEntry broker, Optional<Sizes.Disk> disk) {
         this.full = broker.readOnly();
-        this.leftBytes = disk.map(Sizes.Disk::roomBytes).orElse(Long.MAX_VALUE);
+        this.leftBytes = disk.map(Sizes.Disk::roomBytes).orElse(UNLIMITED);
         this.toFreeBytes = disk.map(known -> -known.spareBytes()).orElse(0L);
     }
 

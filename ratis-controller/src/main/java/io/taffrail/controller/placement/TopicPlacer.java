@@ -18,8 +18,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import java.util.stream.IntStream;
@@ -39,7 +41,7 @@ final class TopicPlacer {
     private final MetadataImage image;
     private final Racks racks;
     private final Load cluster = new Load();
-    private final SortedSet<Integer> takers = new TreeSet<>();
+    private final NavigableSet<Integer> takers = new TreeSet<>();
     private final Collection<List<Integer>> takersByRack;
     private final Collection<List<Integer>> takersWhenAliveByRack;
     private final Map<Drain, List<List<Integer>>> drains = new HashMap<>(); // never iterated
@@ -100,9 +102,12 @@ final class TopicPlacer {
      * too few brokers take replicas.
      */
     Optional<List<List<Integer>>> resize(
-            TopicId topicId, List<PartitionEntry> partitions, int factor) {
+            TopicId topicId, List<PartitionEntry> partitions, int factor, Sizes sizes) {
         Load topic = loadOf(topicId);
-        List<Slot> slots = slots(topic, partitions);
+        List<Slot> slots =
+                partitions.stream()
+                        .map(each -> sized(topic, each.target(), sizes.of(each).orElse(0)))
+                        .toList();
         shrink(topic, slots, partitions, factor);
         List<Seat> added = new ArrayList<>();
         for (Slot slot : slots) {
@@ -115,7 +120,34 @@ final class TopicPlacer {
             }
         }
         evenOut(topic, added);
+        evenOutBytes(added.stream().map(Seat::slot).distinct().toList());
         return Optional.of(assignments(slots));
+    }
+
+    /** Returns a slot, and adds its bytes to the loads, which have only counted it so far. */
+    private Slot sized(Load topic, List<Integer> brokerIds, long bytes) {
+        for (Load load : List.of(topic, cluster)) {
+            load.subtract(brokerIds, 0);
+            load.add(brokerIds, bytes);
+        }
+        return new Slot(topic, cluster, brokerIds, bytes);
+    }
+
+    /** Exchanges the added replicas of these partitions until their bytes are even. */
+    private void evenOutBytes(List<Slot> grown) {
+        NavigableMap<Integer, Room> rooms = new TreeMap<>();
+        takers.forEach(
+                id -> rooms.put(id, new Room(image.broker(id).orElseThrow(), Optional.empty())));
+        Balance balance = new Balance(racks, cluster, rooms, grown);
+        ByteTolerance tolerance = new ByteTolerance(balance);
+        new ByteBalancer(
+                        balance,
+                        tolerance,
+                        cluster,
+                        ByteBalancer.Keep.ALL_COUNTS,
+                        balance.assignments())
+                .run(tolerance.accepted(), tolerance.aim());
+        new LeaderBalancer(cluster, takers).run(grown);
     }
 
     /**
@@ -134,7 +166,10 @@ final class TopicPlacer {
      */
     private List<List<Integer>> plan(Drain drain) {
         Load topic = loadOf(drain.topicId());
-        List<Slot> slots = slots(topic, image.topic(drain.topicId()).orElseThrow().partitions());
+        List<Slot> slots =
+                image.topic(drain.topicId()).orElseThrow().partitions().stream()
+                        .map(each -> new Slot(topic, cluster, each.target(), 0))
+                        .toList();
         List<Seat> replaced = new ArrayList<>();
         for (Slot slot : slots) {
             Seat seat = new Seat(slot, slot.brokerIds().indexOf(drain.brokerId()));
@@ -158,10 +193,6 @@ final class TopicPlacer {
         return topic;
     }
 
-    private List<Slot> slots(Load topic, List<PartitionEntry> partitions) {
-        return partitions.stream().map(each -> new Slot(topic, cluster, each.target(), 0)).toList();
-    }
-
     private static List<List<Integer>> assignments(List<Slot> slots) {
         return slots.stream().map(Slot::brokerIds).toList();
     }
@@ -173,8 +204,7 @@ final class TopicPlacer {
     private boolean fill(Seat seat, Collection<List<Integer>> candidatesByRack) {
         Slot slot = seat.slot();
         List<Integer> staying = stayingBeside(seat);
-        int[] worst = {Integer.MAX_VALUE};
-        int[] best = worst;
+        int[] best = {Integer.MAX_VALUE};
         for (List<Integer> rack : candidatesByRack) {
             int inRack = racks.inRackOf(rack.get(0), staying);
             if (inRack > best[0]) {
@@ -194,7 +224,7 @@ final class TopicPlacer {
                 }
             }
         }
-        if (best == worst) {
+        if (best[0] == Integer.MAX_VALUE) {
             return false;
         }
         slot.put(seat.position(), best[best.length - 1]);

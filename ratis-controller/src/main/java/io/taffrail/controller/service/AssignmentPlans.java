@@ -108,7 +108,7 @@ final class AssignmentPlans {
         int atMost = most == 0 ? MAX_REASSIGNMENTS : Math.min(most, MAX_REASSIGNMENTS);
         Set<TopicId> topics = topics(request, image);
         if (request.hasReplicationFactor()) {
-            return withFactor(request.getReplicationFactor(), topics, atMost, image);
+            return withFactor(request.getReplicationFactor(), topics, atMost, image, sizes);
         }
         BalancePlan plan =
                 BalancePlan.of(
@@ -136,7 +136,7 @@ final class AssignmentPlans {
      * one would not count what the first one adds.
      */
     private static PlanReassignmentResponse withFactor(
-            int factor, Set<TopicId> topics, int atMost, MetadataImage image) {
+            int factor, Set<TopicId> topics, int atMost, MetadataImage image, Sizes sizes) {
         if (topics.size() != 1 || factor < 1) {
             throw new IllegalArgumentException(
                     "replication_factor %d for %d topics: expected at least 1, for one topic"
@@ -144,7 +144,7 @@ final class AssignmentPlans {
         }
         TopicImage topic = image.topic(topics.iterator().next()).orElseThrow();
         FactorPlan plan =
-                FactorPlan.of(image, topic, factor, atMost)
+                FactorPlan.of(image, sizes, topic, factor, atMost)
                         .orElseThrow(() -> StatusTranslator.toException(shortage(factor, image)));
         return response(plan.assignments(), plan.addedReplicas(), image)
                 .setReplicationFactor(factor)

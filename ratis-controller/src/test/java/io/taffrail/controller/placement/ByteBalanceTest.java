@@ -132,6 +132,20 @@ class ByteBalanceTest {
     }
 
     @Test
+    void aHigherFactorPlacesTheNewReplicasBySizeAndMovesNoOthers() {
+        Layout cluster = new Layout(5, 0);
+        Iterator<Long> sizes = sizes(Distribution.EXPONENTIAL, new Random(1));
+        TopicId topic = cluster.create(100, 1, partition -> sizes.next());
+        List<List<Integer>> before = cluster.targets();
+        cluster.resize(topic, 2);
+        assertThat(gapPercent(cluster.bytes())).isLessThan(5);
+        assertThat(cluster.replicas()).containsOnly(40);
+        assertThat(cluster.leaders()).containsOnly(20);
+        assertThat(cluster.targets())
+                .zipSatisfy(before, (now, old) -> assertThat(now).containsAll(old));
+    }
+
+    @Test
     void aFewMoreRecordsCauseNoMoves() {
         Random random = new Random(1);
         Layout cluster = new Layout(3, 0);

@@ -43,7 +43,8 @@ class FactorPlanPropertyTest {
         MetadataImage image =
                 BalancePlanPropertyTest.cluster(brokers, brokers, 0, partitions, 1, seed);
 
-        FactorPlan plan = FactorPlan.of(image, topic(image), 3, UNLIMITED).orElseThrow();
+        FactorPlan plan =
+                FactorPlan.of(image, Sizes.NONE, topic(image), 3, UNLIMITED).orElseThrow();
 
         Map<Integer, List<Integer>> targets = after(image, plan);
         topic(image)
@@ -70,7 +71,8 @@ class FactorPlanPropertyTest {
             @ForAll @IntRange(min = 1, max = 40) int partitions, @ForAll long seed) {
         MetadataImage image = BalancePlanPropertyTest.cluster(9, 9, 3, partitions, 1, seed);
 
-        FactorPlan more = FactorPlan.of(image, topic(image), 3, UNLIMITED).orElseThrow();
+        FactorPlan more =
+                FactorPlan.of(image, Sizes.NONE, topic(image), 3, UNLIMITED).orElseThrow();
 
         assertThat(after(image, more).values())
                 .allSatisfy(ids -> assertThat(racks(ids)).hasSize(3));
@@ -89,7 +91,8 @@ class FactorPlanPropertyTest {
         MetadataImage image =
                 BalancePlanPropertyTest.cluster(brokers, brokers, 0, partitions, 3, seed);
 
-        FactorPlan plan = FactorPlan.of(image, topic(image), factor, UNLIMITED).orElseThrow();
+        FactorPlan plan =
+                FactorPlan.of(image, Sizes.NONE, topic(image), factor, UNLIMITED).orElseThrow();
 
         assertThat(plan.addedReplicas()).isZero();
         Map<Integer, List<Integer>> targets = after(image, plan);
@@ -106,9 +109,13 @@ class FactorPlanPropertyTest {
     @Property(tries = 20)
     void saysIfThereAreTooFewBrokersAndChangesNoMoreThanAsked(@ForAll long seed) {
         MetadataImage image = BalancePlanPropertyTest.cluster(4, 4, 0, 10, 2, seed);
-        assertThat(FactorPlan.of(image, topic(image), 5, UNLIMITED)).isEmpty();
-        assertThat(FactorPlan.of(image, topic(image), 4, 3).orElseThrow().assignments()).hasSize(3);
-        assertThat(FactorPlan.of(image, topic(image), 2, UNLIMITED).orElseThrow().assignments())
+        assertThat(FactorPlan.of(image, Sizes.NONE, topic(image), 5, UNLIMITED)).isEmpty();
+        assertThat(FactorPlan.of(image, Sizes.NONE, topic(image), 4, 3).orElseThrow().assignments())
+                .hasSize(3);
+        assertThat(
+                        FactorPlan.of(image, Sizes.NONE, topic(image), 2, UNLIMITED)
+                                .orElseThrow()
+                                .assignments())
                 .isEmpty();
     }
 

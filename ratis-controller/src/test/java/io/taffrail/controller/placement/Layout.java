@@ -137,7 +137,7 @@ final class Layout {
 
     void resize(TopicId id, int factor) {
         apply(
-                FactorPlan.of(image, topic(id), factor, Integer.MAX_VALUE)
+                FactorPlan.of(image, new Sizes(sizes, disks), topic(id), factor, Integer.MAX_VALUE)
                         .orElseThrow()
                         .assignments());
     }

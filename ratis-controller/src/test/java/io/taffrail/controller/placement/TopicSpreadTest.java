@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
-import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class TopicSpreadTest {
-    private static final IntToLongFunction EMPTY = partition -> 0;
 
     private static void assertEven(Layout cluster, TopicId... topics) {
         assertThat(gap(cluster.replicas(topics))).as("replicas").isLessThanOrEqualTo(1);
@@ -28,10 +26,10 @@ class TopicSpreadTest {
         for (int factor = 1; factor <= 3; factor++) {
             for (int partitions = 1; partitions <= 40; partitions++) {
                 Layout cluster = new Layout(brokers - 1, racks);
-                cluster.create(32, 2, EMPTY);
+                cluster.create(32, 2, partition -> 0);
                 cluster.addBrokers(1);
 
-                TopicId topic = cluster.create(partitions, factor, EMPTY);
+                TopicId topic = cluster.create(partitions, factor, partition -> 0);
 
                 assertEven(cluster, topic);
                 for (List<Integer> ids : cluster.targets(topic)) {
@@ -49,7 +47,7 @@ class TopicSpreadTest {
     @CsvSource({"3,3", "3,2", "4,2", "6,3"})
     void allSurvivorsShareTheLeadershipsOfAFailedBroker(int brokers, int factor) {
         Layout cluster = new Layout(brokers, 0);
-        TopicId topic = cluster.create(2 * brokers * (brokers - 1), factor, EMPTY);
+        TopicId topic = cluster.create(2 * brokers * (brokers - 1), factor, partition -> 0);
         for (int failed = 0; failed < brokers; failed++) {
             assertThat(cluster.heirs(failed, topic)).containsOnly(2);
         }
@@ -59,7 +57,7 @@ class TopicSpreadTest {
     void topicsWithOnePartitionAreSpreadTogether() {
         Layout cluster = new Layout(4, 0);
         for (int i = 0; i < 36; i++) {
-            cluster.create(1, 3, EMPTY);
+            cluster.create(1, 3, partition -> 0);
         }
         assertEven(cluster);
         assertThat(cluster.heirs(0)).containsOnly(3);
@@ -68,18 +66,18 @@ class TopicSpreadTest {
     @Test
     void addedPartitionsGoWhereTheTopicHasFew() {
         Layout cluster = new Layout(2, 0);
-        cluster.create(32, 2, EMPTY);
-        TopicId topic = cluster.create(4, 1, EMPTY);
+        cluster.create(32, 2, partition -> 0);
+        TopicId topic = cluster.create(4, 1, partition -> 0);
         cluster.addBrokers(1);
-        cluster.addPartitions(topic, 8, EMPTY);
+        cluster.addPartitions(topic, 8, partition -> 0);
         assertThat(cluster.replicas(topic)).containsOnly(4);
     }
 
     @Test
     void anotherFactorSpreadsReplicasLeadersAndHeirs() {
         Layout cluster = new Layout(1, 0);
-        cluster.create(32, 1, EMPTY);
-        TopicId topic = cluster.create(12, 1, EMPTY);
+        cluster.create(32, 1, partition -> 0);
+        TopicId topic = cluster.create(12, 1, partition -> 0);
         cluster.addBrokers(2);
         for (int factor : List.of(3, 2)) {
             cluster.resize(topic, factor);
@@ -91,7 +89,7 @@ class TopicSpreadTest {
     @Test
     void aLowerFactorDropsTheReplicasOfALeavingBroker() {
         Layout cluster = new Layout(3, 0);
-        TopicId topic = cluster.create(12, 3, EMPTY);
+        TopicId topic = cluster.create(12, 3, partition -> 0);
         cluster.change(2, broker -> broker.withDecommissioning(true));
         cluster.resize(topic, 2);
         assertThat(cluster.replicas(topic)).containsExactly(12, 12);
@@ -102,9 +100,9 @@ class TopicSpreadTest {
     @CsvSource({"1", "2", "3"})
     void aDrainSpreadsEachTopic(int factor) {
         Layout cluster = new Layout(2, 0);
-        cluster.create(100, 1, EMPTY);
+        cluster.create(100, 1, partition -> 0);
         cluster.addBrokers(3);
-        TopicId topic = cluster.create(60, factor, EMPTY);
+        TopicId topic = cluster.create(60, factor, partition -> 0);
         cluster.drain(4);
         assertEven(cluster, topic);
         assertThat(gap(cluster.heirs(0, topic))).isLessThanOrEqualTo(2);
@@ -113,8 +111,8 @@ class TopicSpreadTest {
     @Test
     void aBalanceGivesANewBrokerItsShareOfEachTopic() {
         Layout cluster = new Layout(1, 0);
-        TopicId first = cluster.create(32, 1, EMPTY);
-        TopicId second = cluster.create(12, 1, EMPTY);
+        TopicId first = cluster.create(32, 1, partition -> 0);
+        TopicId second = cluster.create(12, 1, partition -> 0);
         cluster.addBrokers(1);
         cluster.balance();
         assertEven(cluster, first);
@@ -124,7 +122,10 @@ class TopicSpreadTest {
     @Test
     void aBalanceSpreadsTheLeadersAndHeirsOfEachTopicWithoutCopies() {
         Layout cluster = new Layout(3, 0);
-        List<TopicId> topics = List.of(cluster.create(12, 3, EMPTY), cluster.create(12, 3, EMPTY));
+        List<TopicId> topics =
+                List.of(
+                        cluster.create(12, 3, partition -> 0),
+                        cluster.create(12, 3, partition -> 0));
         for (TopicId topic : topics) {
             IntStream.range(0, 12).forEach(each -> cluster.assign(topic, each, List.of(0, 1, 2)));
         }
@@ -154,11 +155,11 @@ class TopicSpreadTest {
     void controllersDecideLikeReleasedOnesUntilTheLevelIsRaised() {
         Layout cluster = new Layout(3, 0);
         cluster.atLevel(FeatureLevel.TOPIC_SPREAD - 1);
-        TopicId topic = cluster.create(6, 3, EMPTY);
+        TopicId topic = cluster.create(6, 3, partition -> 0);
         assertThat(cluster.targets(topic))
                 .containsOnly(List.of(0, 1, 2), List.of(1, 0, 2), List.of(2, 0, 1));
         cluster.addBrokers(1);
-        assertThat(cluster.targets(cluster.create(4, 1, EMPTY))).containsOnly(List.of(3));
+        assertThat(cluster.targets(cluster.create(4, 1, partition -> 0))).containsOnly(List.of(3));
         cluster.drain(0);
         assertThat(cluster.targets(topic))
                 .containsOnly(List.of(3, 1, 2), List.of(1, 3, 2), List.of(2, 3, 1));
