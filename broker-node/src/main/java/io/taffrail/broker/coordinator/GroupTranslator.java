@@ -177,7 +177,8 @@ public final class GroupTranslator {
                     .computeIfAbsent(each.getTopic(), topic -> new ArrayList<>())
                     .add(each.getPartition());
         }
-        return new Event.DeletePositions(request.getGroupId(), partitions, request.getLease());
+        return new Event.DeletePositions(
+                request.getGroupId(), partitions, request.getLease(), request.getForgetTopics());
     }
 
     private static LeaseReport.Reported toModel(LeasedMember leased) {

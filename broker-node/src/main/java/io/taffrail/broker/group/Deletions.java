@@ -31,12 +31,14 @@ final class Deletions {
                         .ifPresent(partition -> draft.delete(groupId, partition));
             }
         }
-        Set<String> emptied = new HashSet<>(event.partitions().keySet());
-        draft.table()
-                .claims(groupId)
-                .keySet()
-                .forEach(left -> emptied.remove(draft.topicName(left)));
-        KnownTopics.forget(draft, groupId, emptied);
+        if (event.forgetsTopics()) {
+            Set<String> emptied = new HashSet<>(event.partitions().keySet());
+            draft.table()
+                    .claims(groupId)
+                    .keySet()
+                    .forEach(left -> emptied.remove(draft.topicName(left)));
+            KnownTopics.forget(draft, groupId, emptied);
+        }
         return new Reply.Done();
     }
 

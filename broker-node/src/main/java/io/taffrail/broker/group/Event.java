@@ -100,8 +100,14 @@ public sealed interface Event {
     /**
      * A client deletes positions, by topic name. Answered with {@link Reply.Done} or {@link
      * Reply.Refused}.
+     *
+     * @param forgetsTopics whether the group forgets the topics in which no position is left (G7)
      */
-    record DeletePositions(String groupId, Map<String, List<Integer>> partitions, long lease)
+    record DeletePositions(
+            String groupId,
+            Map<String, List<Integer>> partitions,
+            long lease,
+            boolean forgetsTopics)
             implements Event {}
 
     /**

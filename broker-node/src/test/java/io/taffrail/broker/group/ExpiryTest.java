@@ -53,7 +53,8 @@ class ExpiryTest {
     }
 
     private Optional<LogError> delete(String topic) {
-        Reply reply = group.ask(new Event.DeletePositions(GROUP, Map.of(topic, List.of(0)), 0));
+        Reply reply =
+                group.ask(new Event.DeletePositions(GROUP, Map.of(topic, List.of(0)), 0, true));
         return reply instanceof Reply.Refused refused
                 ? Optional.of(refused.failure().error())
                 : Optional.empty();
@@ -167,5 +168,17 @@ class ExpiryTest {
         assertThat(delete("orders")).contains(LogError.GROUP_NOT_EMPTY);
         assertThat(delete("bills")).isEmpty();
         assertThat(after(0)).containsExactly(orders);
+    }
+
+    @Test
+    void aTopicThatIsNotForgottenIsReadFromItsFirstRecordAgain() {
+        group.decide(new Event.DeletePositions(GROUP, Map.of("bills", List.of(0)), 0, false));
+        group.leadersAnswer = false;
+        GroupStart latest = new GroupStart(GroupStart.Kind.BEFORE_LATEST, 0);
+        group.join("~m", GroupDriver.terms(latest, "bills"), List.of());
+
+        assertThat(group.openQueries)
+                .extracting(StartQuery::start)
+                .containsExactly(GroupStart.EARLIEST);
     }
 }

@@ -340,9 +340,9 @@ class LeasesTest {
         assertThat(commit(lease, 5)).isEmpty();
         Map<String, List<Integer>> named = Map.of("orders", List.of(0, 9), "missing", List.of(0));
 
-        assertThat(error(group.ask(new Event.DeletePositions(GROUP, named, 0))))
+        assertThat(error(group.ask(new Event.DeletePositions(GROUP, named, 0, false))))
                 .isEqualTo(LogError.GROUP_NOT_EMPTY);
-        assertThat(group.ask(new Event.DeletePositions(GROUP, named, lease)))
+        assertThat(group.ask(new Event.DeletePositions(GROUP, named, lease, false)))
                 .isEqualTo(new Reply.Done());
         assertThat(group.state.table().claims(GROUP)).isEmpty();
     }

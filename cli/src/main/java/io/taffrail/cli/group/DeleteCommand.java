@@ -7,7 +7,6 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.topic.TopicName;
 import java.io.IOException;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -36,7 +35,7 @@ final class DeleteCommand implements Callable<Integer> {
             converter = TopicName.class,
             description =
                     "Delete only the group's positions in this topic. Members that do not read it may run.")
-    private Optional<String> topic = Optional.empty();
+    private String topic = "";
 
     DeleteCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -47,20 +46,20 @@ final class DeleteCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         connection.ask(
                 admin ->
-                        topic.isPresent()
-                                ? admin.deleteGroupOffsets(groupId, topic.get())
-                                : admin.deleteGroup(groupId));
+                        topic.isEmpty()
+                                ? admin.deleteGroup(groupId)
+                                : admin.deleteGroupOffsets(groupId, topic));
         if (output.json()) {
             JsonLines.print(
                     streams.out(),
                     json -> {
                         json.writeStringField("groupId", groupId);
-                        if (topic.isPresent()) {
-                            json.writeStringField("topic", topic.get());
+                        if (!topic.isEmpty()) {
+                            json.writeStringField("topic", topic);
                         }
                     });
         }
-        String part = topic.map(name -> "the positions in topic '" + name + "' of ").orElse("");
+        String part = topic.isEmpty() ? "" : "the positions in topic '" + topic + "' of ";
         streams.err().println("deleted " + part + "the group '" + groupId + "'");
         return ExitCode.OK;
     }

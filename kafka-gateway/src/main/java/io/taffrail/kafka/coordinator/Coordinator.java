@@ -409,6 +409,7 @@ public final class Coordinator {
             Caller caller, String groupId, List<GroupPosition> partitions) {
         DeleteGroupOffsetsRequest.Builder request =
                 DeleteGroupOffsetsRequest.newBuilder()
+                        .setForgetTopics(true)
                         .setGroupId(groupId)
                         .addAllPartitions(partitions);
         return run(

@@ -261,7 +261,10 @@ public final class GroupCalls {
     }
 
     private static DeleteGroupOffsetsRequest deletion(GroupDescription group, String topic) {
-        var request = DeleteGroupOffsetsRequest.newBuilder().setGroupId(group.group().groupId());
+        var request =
+                DeleteGroupOffsetsRequest.newBuilder()
+                        .setForgetTopics(true)
+                        .setGroupId(group.group().groupId());
         for (GroupProgress each : group.partitions()) {
             if (each.partition().topic().equals(topic)) {
                 request.addPartitionsBuilder()

@@ -147,7 +147,7 @@ class GroupsIT {
                                                 StartPosition.newBuilder()
                                                         .setAnchor(Anchor.ANCHOR_EARLIEST))
                                         .build());
-        assertThat(reset.getResultsCount()).isEqualTo(1);
+        assertThat(reset.getResultsCount()).isEqualTo(PARTITIONS);
         assertThat(reset.getResults(0).getPreviousOffset()).isEqualTo(1);
         GroupPartition behind = describe("audit").getPartitions(0);
         assertThat(behind.getLagRecords()).isEqualTo(1);
