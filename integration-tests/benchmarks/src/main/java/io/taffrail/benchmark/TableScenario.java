@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
@@ -67,7 +68,7 @@ final class TableScenario implements Scenario {
     private static final class Table implements Clock {
         private final PartitionLog log;
         private final long batchMs;
-        private volatile long nowMs;
+        private final AtomicLong time = new AtomicLong();
 
         Table(Workspace workspace, LogConfig config, int keys) throws IOException {
             this.batchMs = Duration.ofDays(4).toMillis() * BATCH_RECORDS / keys;
@@ -76,7 +77,7 @@ final class TableScenario implements Scenario {
 
         @Override
         public long wallMs() {
-            return nowMs;
+            return time.get();
         }
 
         @Override
@@ -90,7 +91,7 @@ final class TableScenario implements Scenario {
             double appended = 0;
             double written = 0;
             for (int first = 0; first < records; first += BATCH_RECORDS) {
-                nowMs += batchMs;
+                long nowMs = time.addAndGet(batchMs);
                 RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
                 for (int number = first; number < first + BATCH_RECORDS; number++) {
                     byte[] key =

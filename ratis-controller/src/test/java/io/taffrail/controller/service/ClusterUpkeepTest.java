@@ -371,7 +371,7 @@ class ClusterUpkeepTest {
         }
         int last = partition("t").adding().get(0);
         setFull(last, true);
-        pass(Duration.ofSeconds(120));
+        pass(Duration.ofMinutes(2));
         assertThat(partition("t").adding()).containsExactly(last);
         assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp)).hasSize(1);
     }
