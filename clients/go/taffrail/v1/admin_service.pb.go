@@ -4399,6 +4399,8 @@ type PlanReassignmentResponse struct {
 	Reassignments     []*PartitionReassignment `protobuf:"bytes,1,rep,name=reassignments,proto3" json:"reassignments,omitempty"`
 	MovedReplicaCount int32                    `protobuf:"varint,2,opt,name=moved_replica_count,json=movedReplicaCount,proto3" json:"moved_replica_count,omitempty"`
 	ReplicationFactor *int32                   `protobuf:"varint,3,opt,name=replication_factor,json=replicationFactor,proto3,oneof" json:"replication_factor,omitempty"`
+	Brokers           []*BrokerBytes           `protobuf:"bytes,4,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	Warnings          []string                 `protobuf:"bytes,5,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -4454,6 +4456,88 @@ func (x *PlanReassignmentResponse) GetReplicationFactor() int32 {
 	return 0
 }
 
+func (x *PlanReassignmentResponse) GetBrokers() []*BrokerBytes {
+	if x != nil {
+		return x.Brokers
+	}
+	return nil
+}
+
+func (x *PlanReassignmentResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+type BrokerBytes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	BrokerId      int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	BeforeBytes   int64                  `protobuf:"varint,2,opt,name=before_bytes,json=beforeBytes,proto3" json:"before_bytes,omitempty"`
+	AfterBytes    int64                  `protobuf:"varint,3,opt,name=after_bytes,json=afterBytes,proto3" json:"after_bytes,omitempty"`
+	IncomingBytes int64                  `protobuf:"varint,4,opt,name=incoming_bytes,json=incomingBytes,proto3" json:"incoming_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BrokerBytes) Reset() {
+	*x = BrokerBytes{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BrokerBytes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BrokerBytes) ProtoMessage() {}
+
+func (x *BrokerBytes) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BrokerBytes.ProtoReflect.Descriptor instead.
+func (*BrokerBytes) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{54}
+}
+
+func (x *BrokerBytes) GetBrokerId() int32 {
+	if x != nil {
+		return x.BrokerId
+	}
+	return 0
+}
+
+func (x *BrokerBytes) GetBeforeBytes() int64 {
+	if x != nil {
+		return x.BeforeBytes
+	}
+	return 0
+}
+
+func (x *BrokerBytes) GetAfterBytes() int64 {
+	if x != nil {
+		return x.AfterBytes
+	}
+	return 0
+}
+
+func (x *BrokerBytes) GetIncomingBytes() int64 {
+	if x != nil {
+		return x.IncomingBytes
+	}
+	return 0
+}
+
 type ListReassignmentsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	PageSize      int32                  `protobuf:"varint,1,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -4465,7 +4549,7 @@ type ListReassignmentsRequest struct {
 
 func (x *ListReassignmentsRequest) Reset() {
 	*x = ListReassignmentsRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4477,7 +4561,7 @@ func (x *ListReassignmentsRequest) String() string {
 func (*ListReassignmentsRequest) ProtoMessage() {}
 
 func (x *ListReassignmentsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[54]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4490,7 +4574,7 @@ func (x *ListReassignmentsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReassignmentsRequest.ProtoReflect.Descriptor instead.
 func (*ListReassignmentsRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{54}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *ListReassignmentsRequest) GetPageSize() int32 {
@@ -4524,7 +4608,7 @@ type ListReassignmentsResponse struct {
 
 func (x *ListReassignmentsResponse) Reset() {
 	*x = ListReassignmentsResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4536,7 +4620,7 @@ func (x *ListReassignmentsResponse) String() string {
 func (*ListReassignmentsResponse) ProtoMessage() {}
 
 func (x *ListReassignmentsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[55]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4549,7 +4633,7 @@ func (x *ListReassignmentsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListReassignmentsResponse.ProtoReflect.Descriptor instead.
 func (*ListReassignmentsResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{55}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ListReassignmentsResponse) GetReassignments() []*ReassignmentStatus {
@@ -4581,7 +4665,7 @@ type ReassignmentStatus struct {
 
 func (x *ReassignmentStatus) Reset() {
 	*x = ReassignmentStatus{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4593,7 +4677,7 @@ func (x *ReassignmentStatus) String() string {
 func (*ReassignmentStatus) ProtoMessage() {}
 
 func (x *ReassignmentStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[56]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4606,7 +4690,7 @@ func (x *ReassignmentStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReassignmentStatus.ProtoReflect.Descriptor instead.
 func (*ReassignmentStatus) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{56}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ReassignmentStatus) GetPartition() *PartitionRef {
@@ -4670,7 +4754,7 @@ type ElectLeadersRequest struct {
 
 func (x *ElectLeadersRequest) Reset() {
 	*x = ElectLeadersRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4682,7 +4766,7 @@ func (x *ElectLeadersRequest) String() string {
 func (*ElectLeadersRequest) ProtoMessage() {}
 
 func (x *ElectLeadersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[57]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4695,7 +4779,7 @@ func (x *ElectLeadersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersRequest.ProtoReflect.Descriptor instead.
 func (*ElectLeadersRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{57}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ElectLeadersRequest) GetElectionType() ElectionType {
@@ -4735,7 +4819,7 @@ type ElectLeadersResponse struct {
 
 func (x *ElectLeadersResponse) Reset() {
 	*x = ElectLeadersResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4747,7 +4831,7 @@ func (x *ElectLeadersResponse) String() string {
 func (*ElectLeadersResponse) ProtoMessage() {}
 
 func (x *ElectLeadersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[58]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4760,7 +4844,7 @@ func (x *ElectLeadersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersResponse.ProtoReflect.Descriptor instead.
 func (*ElectLeadersResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{58}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ElectLeadersResponse) GetResults() []*ElectLeadersResult {
@@ -4783,7 +4867,7 @@ type ElectLeadersResult struct {
 
 func (x *ElectLeadersResult) Reset() {
 	*x = ElectLeadersResult{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4795,7 +4879,7 @@ func (x *ElectLeadersResult) String() string {
 func (*ElectLeadersResult) ProtoMessage() {}
 
 func (x *ElectLeadersResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[59]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4808,7 +4892,7 @@ func (x *ElectLeadersResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ElectLeadersResult.ProtoReflect.Descriptor instead.
 func (*ElectLeadersResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{59}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ElectLeadersResult) GetPartition() *PartitionRef {
@@ -4858,7 +4942,7 @@ type AcceptLossRequest struct {
 
 func (x *AcceptLossRequest) Reset() {
 	*x = AcceptLossRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4870,7 +4954,7 @@ func (x *AcceptLossRequest) String() string {
 func (*AcceptLossRequest) ProtoMessage() {}
 
 func (x *AcceptLossRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[60]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4883,7 +4967,7 @@ func (x *AcceptLossRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptLossRequest.ProtoReflect.Descriptor instead.
 func (*AcceptLossRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{60}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *AcceptLossRequest) GetTopic() string {
@@ -4924,7 +5008,7 @@ type AcceptLossResponse struct {
 
 func (x *AcceptLossResponse) Reset() {
 	*x = AcceptLossResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4936,7 +5020,7 @@ func (x *AcceptLossResponse) String() string {
 func (*AcceptLossResponse) ProtoMessage() {}
 
 func (x *AcceptLossResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[61]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4949,7 +5033,7 @@ func (x *AcceptLossResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptLossResponse.ProtoReflect.Descriptor instead.
 func (*AcceptLossResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{61}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *AcceptLossResponse) GetResults() []*AcceptLossResult {
@@ -4979,7 +5063,7 @@ type AcceptLossResult struct {
 
 func (x *AcceptLossResult) Reset() {
 	*x = AcceptLossResult{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4991,7 +5075,7 @@ func (x *AcceptLossResult) String() string {
 func (*AcceptLossResult) ProtoMessage() {}
 
 func (x *AcceptLossResult) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[62]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5004,7 +5088,7 @@ func (x *AcceptLossResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AcceptLossResult.ProtoReflect.Descriptor instead.
 func (*AcceptLossResult) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{62}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *AcceptLossResult) GetPartition() *PartitionRef {
@@ -5053,7 +5137,7 @@ type LostRange struct {
 
 func (x *LostRange) Reset() {
 	*x = LostRange{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5065,7 +5149,7 @@ func (x *LostRange) String() string {
 func (*LostRange) ProtoMessage() {}
 
 func (x *LostRange) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[63]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5078,7 +5162,7 @@ func (x *LostRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LostRange.ProtoReflect.Descriptor instead.
 func (*LostRange) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{63}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *LostRange) GetFromOffset() int64 {
@@ -5114,7 +5198,7 @@ type DecommissionBrokerRequest struct {
 
 func (x *DecommissionBrokerRequest) Reset() {
 	*x = DecommissionBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5126,7 +5210,7 @@ func (x *DecommissionBrokerRequest) String() string {
 func (*DecommissionBrokerRequest) ProtoMessage() {}
 
 func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[64]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5139,7 +5223,7 @@ func (x *DecommissionBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerRequest.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{64}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *DecommissionBrokerRequest) GetBrokerId() int32 {
@@ -5182,7 +5266,7 @@ type DecommissionBrokerResponse struct {
 
 func (x *DecommissionBrokerResponse) Reset() {
 	*x = DecommissionBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5194,7 +5278,7 @@ func (x *DecommissionBrokerResponse) String() string {
 func (*DecommissionBrokerResponse) ProtoMessage() {}
 
 func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[65]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5207,7 +5291,7 @@ func (x *DecommissionBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecommissionBrokerResponse.ProtoReflect.Descriptor instead.
 func (*DecommissionBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{65}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *DecommissionBrokerResponse) GetBroker() *BrokerSummary {
@@ -5248,7 +5332,7 @@ type UnregisterBrokerRequest struct {
 
 func (x *UnregisterBrokerRequest) Reset() {
 	*x = UnregisterBrokerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5260,7 +5344,7 @@ func (x *UnregisterBrokerRequest) String() string {
 func (*UnregisterBrokerRequest) ProtoMessage() {}
 
 func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[66]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5273,7 +5357,7 @@ func (x *UnregisterBrokerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerRequest.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{66}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *UnregisterBrokerRequest) GetBrokerId() int32 {
@@ -5298,7 +5382,7 @@ type UnregisterBrokerResponse struct {
 
 func (x *UnregisterBrokerResponse) Reset() {
 	*x = UnregisterBrokerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5310,7 +5394,7 @@ func (x *UnregisterBrokerResponse) String() string {
 func (*UnregisterBrokerResponse) ProtoMessage() {}
 
 func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[67]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5323,7 +5407,7 @@ func (x *UnregisterBrokerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnregisterBrokerResponse.ProtoReflect.Descriptor instead.
 func (*UnregisterBrokerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{67}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
 }
 
 type ReplaceDiskRequest struct {
@@ -5336,7 +5420,7 @@ type ReplaceDiskRequest struct {
 
 func (x *ReplaceDiskRequest) Reset() {
 	*x = ReplaceDiskRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5432,7 @@ func (x *ReplaceDiskRequest) String() string {
 func (*ReplaceDiskRequest) ProtoMessage() {}
 
 func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[68]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5445,7 @@ func (x *ReplaceDiskRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{68}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *ReplaceDiskRequest) GetNodeId() int32 {
@@ -5389,7 +5473,7 @@ type ReplaceDiskResponse struct {
 
 func (x *ReplaceDiskResponse) Reset() {
 	*x = ReplaceDiskResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5401,7 +5485,7 @@ func (x *ReplaceDiskResponse) String() string {
 func (*ReplaceDiskResponse) ProtoMessage() {}
 
 func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[69]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5414,7 +5498,7 @@ func (x *ReplaceDiskResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceDiskResponse.ProtoReflect.Descriptor instead.
 func (*ReplaceDiskResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{69}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *ReplaceDiskResponse) GetBroker() *BrokerSummary {
@@ -5452,7 +5536,7 @@ type AddControllerRequest struct {
 
 func (x *AddControllerRequest) Reset() {
 	*x = AddControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5464,7 +5548,7 @@ func (x *AddControllerRequest) String() string {
 func (*AddControllerRequest) ProtoMessage() {}
 
 func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[70]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5477,7 +5561,7 @@ func (x *AddControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerRequest.ProtoReflect.Descriptor instead.
 func (*AddControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{70}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *AddControllerRequest) GetNodeId() int32 {
@@ -5532,7 +5616,7 @@ type ControllerRef struct {
 
 func (x *ControllerRef) Reset() {
 	*x = ControllerRef{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5544,7 +5628,7 @@ func (x *ControllerRef) String() string {
 func (*ControllerRef) ProtoMessage() {}
 
 func (x *ControllerRef) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[71]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5557,7 +5641,7 @@ func (x *ControllerRef) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ControllerRef.ProtoReflect.Descriptor instead.
 func (*ControllerRef) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{71}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *ControllerRef) GetNodeId() int32 {
@@ -5583,7 +5667,7 @@ type AddControllerResponse struct {
 
 func (x *AddControllerResponse) Reset() {
 	*x = AddControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5595,7 +5679,7 @@ func (x *AddControllerResponse) String() string {
 func (*AddControllerResponse) ProtoMessage() {}
 
 func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[72]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5608,7 +5692,7 @@ func (x *AddControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddControllerResponse.ProtoReflect.Descriptor instead.
 func (*AddControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{72}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *AddControllerResponse) GetPeers() []*QuorumPeer {
@@ -5628,7 +5712,7 @@ type RemoveControllerRequest struct {
 
 func (x *RemoveControllerRequest) Reset() {
 	*x = RemoveControllerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5640,7 +5724,7 @@ func (x *RemoveControllerRequest) String() string {
 func (*RemoveControllerRequest) ProtoMessage() {}
 
 func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[73]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5653,7 +5737,7 @@ func (x *RemoveControllerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerRequest.ProtoReflect.Descriptor instead.
 func (*RemoveControllerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{73}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *RemoveControllerRequest) GetController() *ControllerRef {
@@ -5679,7 +5763,7 @@ type RemoveControllerResponse struct {
 
 func (x *RemoveControllerResponse) Reset() {
 	*x = RemoveControllerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5691,7 +5775,7 @@ func (x *RemoveControllerResponse) String() string {
 func (*RemoveControllerResponse) ProtoMessage() {}
 
 func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[74]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5704,7 +5788,7 @@ func (x *RemoveControllerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveControllerResponse.ProtoReflect.Descriptor instead.
 func (*RemoveControllerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{74}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *RemoveControllerResponse) GetPeers() []*QuorumPeer {
@@ -5724,7 +5808,7 @@ type TransferControllerLeadershipRequest struct {
 
 func (x *TransferControllerLeadershipRequest) Reset() {
 	*x = TransferControllerLeadershipRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5736,7 +5820,7 @@ func (x *TransferControllerLeadershipRequest) String() string {
 func (*TransferControllerLeadershipRequest) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[75]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5749,7 +5833,7 @@ func (x *TransferControllerLeadershipRequest) ProtoReflect() protoreflect.Messag
 
 // Deprecated: Use TransferControllerLeadershipRequest.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{75}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *TransferControllerLeadershipRequest) GetNodeId() int32 {
@@ -5776,7 +5860,7 @@ type TransferControllerLeadershipResponse struct {
 
 func (x *TransferControllerLeadershipResponse) Reset() {
 	*x = TransferControllerLeadershipResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5788,7 +5872,7 @@ func (x *TransferControllerLeadershipResponse) String() string {
 func (*TransferControllerLeadershipResponse) ProtoMessage() {}
 
 func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[76]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5801,7 +5885,7 @@ func (x *TransferControllerLeadershipResponse) ProtoReflect() protoreflect.Messa
 
 // Deprecated: Use TransferControllerLeadershipResponse.ProtoReflect.Descriptor instead.
 func (*TransferControllerLeadershipResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{76}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TransferControllerLeadershipResponse) GetLeaderId() int32 {
@@ -5827,7 +5911,7 @@ type FinalizeFeatureLevelRequest struct {
 
 func (x *FinalizeFeatureLevelRequest) Reset() {
 	*x = FinalizeFeatureLevelRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5839,7 +5923,7 @@ func (x *FinalizeFeatureLevelRequest) String() string {
 func (*FinalizeFeatureLevelRequest) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[77]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5852,7 +5936,7 @@ func (x *FinalizeFeatureLevelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelRequest.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{77}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *FinalizeFeatureLevelRequest) GetValidateOnly() bool {
@@ -5872,7 +5956,7 @@ type FinalizeFeatureLevelResponse struct {
 
 func (x *FinalizeFeatureLevelResponse) Reset() {
 	*x = FinalizeFeatureLevelResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5884,7 +5968,7 @@ func (x *FinalizeFeatureLevelResponse) String() string {
 func (*FinalizeFeatureLevelResponse) ProtoMessage() {}
 
 func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[78]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5897,7 +5981,7 @@ func (x *FinalizeFeatureLevelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinalizeFeatureLevelResponse.ProtoReflect.Descriptor instead.
 func (*FinalizeFeatureLevelResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{78}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *FinalizeFeatureLevelResponse) GetFeatureLevel() int32 {
@@ -5926,7 +6010,7 @@ type AclRule struct {
 
 func (x *AclRule) Reset() {
 	*x = AclRule{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5938,7 +6022,7 @@ func (x *AclRule) String() string {
 func (*AclRule) ProtoMessage() {}
 
 func (x *AclRule) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[79]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5951,7 +6035,7 @@ func (x *AclRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclRule.ProtoReflect.Descriptor instead.
 func (*AclRule) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{79}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *AclRule) GetPrincipal() *AclName {
@@ -5992,7 +6076,7 @@ type AclName struct {
 
 func (x *AclName) Reset() {
 	*x = AclName{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6004,7 +6088,7 @@ func (x *AclName) String() string {
 func (*AclName) ProtoMessage() {}
 
 func (x *AclName) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[80]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6017,7 +6101,7 @@ func (x *AclName) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AclName.ProtoReflect.Descriptor instead.
 func (*AclName) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{80}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *AclName) GetText() string {
@@ -6046,7 +6130,7 @@ type PrincipalQuota struct {
 
 func (x *PrincipalQuota) Reset() {
 	*x = PrincipalQuota{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6058,7 +6142,7 @@ func (x *PrincipalQuota) String() string {
 func (*PrincipalQuota) ProtoMessage() {}
 
 func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[81]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6071,7 +6155,7 @@ func (x *PrincipalQuota) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PrincipalQuota.ProtoReflect.Descriptor instead.
 func (*PrincipalQuota) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{81}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *PrincipalQuota) GetPrincipal() *AclName {
@@ -6114,7 +6198,7 @@ type AlterAccessRequest struct {
 
 func (x *AlterAccessRequest) Reset() {
 	*x = AlterAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6126,7 +6210,7 @@ func (x *AlterAccessRequest) String() string {
 func (*AlterAccessRequest) ProtoMessage() {}
 
 func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[82]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6139,7 +6223,7 @@ func (x *AlterAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessRequest.ProtoReflect.Descriptor instead.
 func (*AlterAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{82}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *AlterAccessRequest) GetAddedRules() []*AclRule {
@@ -6179,7 +6263,7 @@ type AlterAccessResponse struct {
 
 func (x *AlterAccessResponse) Reset() {
 	*x = AlterAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6191,7 +6275,7 @@ func (x *AlterAccessResponse) String() string {
 func (*AlterAccessResponse) ProtoMessage() {}
 
 func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[83]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6204,7 +6288,7 @@ func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessResponse.ProtoReflect.Descriptor instead.
 func (*AlterAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{83}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *AlterAccessResponse) GetChanged() bool {
@@ -6222,7 +6306,7 @@ type DescribeAccessRequest struct {
 
 func (x *DescribeAccessRequest) Reset() {
 	*x = DescribeAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6234,7 +6318,7 @@ func (x *DescribeAccessRequest) String() string {
 func (*DescribeAccessRequest) ProtoMessage() {}
 
 func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6247,7 +6331,7 @@ func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
 }
 
 type DescribeAccessResponse struct {
@@ -6260,7 +6344,7 @@ type DescribeAccessResponse struct {
 
 func (x *DescribeAccessResponse) Reset() {
 	*x = DescribeAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6272,7 +6356,7 @@ func (x *DescribeAccessResponse) String() string {
 func (*DescribeAccessResponse) ProtoMessage() {}
 
 func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6285,7 +6369,7 @@ func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessResponse.ProtoReflect.Descriptor instead.
 func (*DescribeAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{86}
 }
 
 func (x *DescribeAccessResponse) GetRules() []*AclRule {
@@ -6314,7 +6398,7 @@ type CheckAccessRequest struct {
 
 func (x *CheckAccessRequest) Reset() {
 	*x = CheckAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6326,7 +6410,7 @@ func (x *CheckAccessRequest) String() string {
 func (*CheckAccessRequest) ProtoMessage() {}
 
 func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6339,7 +6423,7 @@ func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{86}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *CheckAccessRequest) GetPrincipal() string {
@@ -6381,7 +6465,7 @@ type CheckAccessResponse struct {
 
 func (x *CheckAccessResponse) Reset() {
 	*x = CheckAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6393,7 +6477,7 @@ func (x *CheckAccessResponse) String() string {
 func (*CheckAccessResponse) ProtoMessage() {}
 
 func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6406,7 +6490,7 @@ func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{87}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{88}
 }
 
 func (x *CheckAccessResponse) GetAllowed() bool {
@@ -6438,7 +6522,7 @@ type DescribeCallerRequest struct {
 
 func (x *DescribeCallerRequest) Reset() {
 	*x = DescribeCallerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6450,7 +6534,7 @@ func (x *DescribeCallerRequest) String() string {
 func (*DescribeCallerRequest) ProtoMessage() {}
 
 func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6463,7 +6547,7 @@ func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerRequest.ProtoReflect.Descriptor instead.
 func (*DescribeCallerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{88}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{89}
 }
 
 type DescribeCallerResponse struct {
@@ -6478,7 +6562,7 @@ type DescribeCallerResponse struct {
 
 func (x *DescribeCallerResponse) Reset() {
 	*x = DescribeCallerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6490,7 +6574,7 @@ func (x *DescribeCallerResponse) String() string {
 func (*DescribeCallerResponse) ProtoMessage() {}
 
 func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6503,7 +6587,7 @@ func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerResponse.ProtoReflect.Descriptor instead.
 func (*DescribeCallerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{89}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{90}
 }
 
 func (x *DescribeCallerResponse) GetPrincipal() string {
@@ -6547,7 +6631,7 @@ type PartitionTier struct {
 
 func (x *PartitionTier) Reset() {
 	*x = PartitionTier{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6559,7 +6643,7 @@ func (x *PartitionTier) String() string {
 func (*PartitionTier) ProtoMessage() {}
 
 func (x *PartitionTier) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6572,7 +6656,7 @@ func (x *PartitionTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTier.ProtoReflect.Descriptor instead.
 func (*PartitionTier) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{90}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{91}
 }
 
 func (x *PartitionTier) GetLocalStartOffset() int64 {
@@ -6625,7 +6709,7 @@ type RestoreTopicRequest struct {
 
 func (x *RestoreTopicRequest) Reset() {
 	*x = RestoreTopicRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6637,7 +6721,7 @@ func (x *RestoreTopicRequest) String() string {
 func (*RestoreTopicRequest) ProtoMessage() {}
 
 func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6650,7 +6734,7 @@ func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicRequest.ProtoReflect.Descriptor instead.
 func (*RestoreTopicRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{91}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *RestoreTopicRequest) GetTopic() string {
@@ -6714,7 +6798,7 @@ type RestoreTopicResponse struct {
 
 func (x *RestoreTopicResponse) Reset() {
 	*x = RestoreTopicResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6726,7 +6810,7 @@ func (x *RestoreTopicResponse) String() string {
 func (*RestoreTopicResponse) ProtoMessage() {}
 
 func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6739,7 +6823,7 @@ func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicResponse.ProtoReflect.Descriptor instead.
 func (*RestoreTopicResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{92}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *RestoreTopicResponse) GetTopic() *TopicDescription {
@@ -7103,12 +7187,20 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x06topics\x18\x01 \x03(\tR\x06topics\x12+\n" +
 	"\x11max_reassignments\x18\x02 \x01(\x05R\x10maxReassignments\x122\n" +
 	"\x12replication_factor\x18\x03 \x01(\x05H\x00R\x11replicationFactor\x88\x01\x01B\x15\n" +
-	"\x13_replication_factor\"\xdf\x01\n" +
+	"\x13_replication_factor\"\xaf\x02\n" +
 	"\x18PlanReassignmentResponse\x12H\n" +
 	"\rreassignments\x18\x01 \x03(\v2\".taffrail.v1.PartitionReassignmentR\rreassignments\x12.\n" +
 	"\x13moved_replica_count\x18\x02 \x01(\x05R\x11movedReplicaCount\x122\n" +
-	"\x12replication_factor\x18\x03 \x01(\x05H\x00R\x11replicationFactor\x88\x01\x01B\x15\n" +
-	"\x13_replication_factor\"l\n" +
+	"\x12replication_factor\x18\x03 \x01(\x05H\x00R\x11replicationFactor\x88\x01\x01\x122\n" +
+	"\abrokers\x18\x04 \x03(\v2\x18.taffrail.v1.BrokerBytesR\abrokers\x12\x1a\n" +
+	"\bwarnings\x18\x05 \x03(\tR\bwarningsB\x15\n" +
+	"\x13_replication_factor\"\x95\x01\n" +
+	"\vBrokerBytes\x12\x1b\n" +
+	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12!\n" +
+	"\fbefore_bytes\x18\x02 \x01(\x03R\vbeforeBytes\x12\x1f\n" +
+	"\vafter_bytes\x18\x03 \x01(\x03R\n" +
+	"afterBytes\x12%\n" +
+	"\x0eincoming_bytes\x18\x04 \x01(\x03R\rincomingBytes\"l\n" +
 	"\x18ListReassignmentsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -7406,7 +7498,7 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 96)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -7473,73 +7565,74 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(*ReassignmentResult)(nil),                   // 62: taffrail.v1.ReassignmentResult
 	(*PlanReassignmentRequest)(nil),              // 63: taffrail.v1.PlanReassignmentRequest
 	(*PlanReassignmentResponse)(nil),             // 64: taffrail.v1.PlanReassignmentResponse
-	(*ListReassignmentsRequest)(nil),             // 65: taffrail.v1.ListReassignmentsRequest
-	(*ListReassignmentsResponse)(nil),            // 66: taffrail.v1.ListReassignmentsResponse
-	(*ReassignmentStatus)(nil),                   // 67: taffrail.v1.ReassignmentStatus
-	(*ElectLeadersRequest)(nil),                  // 68: taffrail.v1.ElectLeadersRequest
-	(*ElectLeadersResponse)(nil),                 // 69: taffrail.v1.ElectLeadersResponse
-	(*ElectLeadersResult)(nil),                   // 70: taffrail.v1.ElectLeadersResult
-	(*AcceptLossRequest)(nil),                    // 71: taffrail.v1.AcceptLossRequest
-	(*AcceptLossResponse)(nil),                   // 72: taffrail.v1.AcceptLossResponse
-	(*AcceptLossResult)(nil),                     // 73: taffrail.v1.AcceptLossResult
-	(*LostRange)(nil),                            // 74: taffrail.v1.LostRange
-	(*DecommissionBrokerRequest)(nil),            // 75: taffrail.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),           // 76: taffrail.v1.DecommissionBrokerResponse
-	(*UnregisterBrokerRequest)(nil),              // 77: taffrail.v1.UnregisterBrokerRequest
-	(*UnregisterBrokerResponse)(nil),             // 78: taffrail.v1.UnregisterBrokerResponse
-	(*ReplaceDiskRequest)(nil),                   // 79: taffrail.v1.ReplaceDiskRequest
-	(*ReplaceDiskResponse)(nil),                  // 80: taffrail.v1.ReplaceDiskResponse
-	(*AddControllerRequest)(nil),                 // 81: taffrail.v1.AddControllerRequest
-	(*ControllerRef)(nil),                        // 82: taffrail.v1.ControllerRef
-	(*AddControllerResponse)(nil),                // 83: taffrail.v1.AddControllerResponse
-	(*RemoveControllerRequest)(nil),              // 84: taffrail.v1.RemoveControllerRequest
-	(*RemoveControllerResponse)(nil),             // 85: taffrail.v1.RemoveControllerResponse
-	(*TransferControllerLeadershipRequest)(nil),  // 86: taffrail.v1.TransferControllerLeadershipRequest
-	(*TransferControllerLeadershipResponse)(nil), // 87: taffrail.v1.TransferControllerLeadershipResponse
-	(*FinalizeFeatureLevelRequest)(nil),          // 88: taffrail.v1.FinalizeFeatureLevelRequest
-	(*FinalizeFeatureLevelResponse)(nil),         // 89: taffrail.v1.FinalizeFeatureLevelResponse
-	(*AclRule)(nil),                              // 90: taffrail.v1.AclRule
-	(*AclName)(nil),                              // 91: taffrail.v1.AclName
-	(*PrincipalQuota)(nil),                       // 92: taffrail.v1.PrincipalQuota
-	(*AlterAccessRequest)(nil),                   // 93: taffrail.v1.AlterAccessRequest
-	(*AlterAccessResponse)(nil),                  // 94: taffrail.v1.AlterAccessResponse
-	(*DescribeAccessRequest)(nil),                // 95: taffrail.v1.DescribeAccessRequest
-	(*DescribeAccessResponse)(nil),               // 96: taffrail.v1.DescribeAccessResponse
-	(*CheckAccessRequest)(nil),                   // 97: taffrail.v1.CheckAccessRequest
-	(*CheckAccessResponse)(nil),                  // 98: taffrail.v1.CheckAccessResponse
-	(*DescribeCallerRequest)(nil),                // 99: taffrail.v1.DescribeCallerRequest
-	(*DescribeCallerResponse)(nil),               // 100: taffrail.v1.DescribeCallerResponse
-	(*PartitionTier)(nil),                        // 101: taffrail.v1.PartitionTier
-	(*RestoreTopicRequest)(nil),                  // 102: taffrail.v1.RestoreTopicRequest
-	(*RestoreTopicResponse)(nil),                 // 103: taffrail.v1.RestoreTopicResponse
-	nil,                                          // 104: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 105: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	nil,                                          // 106: taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	(*durationpb.Duration)(nil),                  // 107: google.protobuf.Duration
-	(Partitioner)(0),                             // 108: taffrail.v1.Partitioner
-	(*status.Status)(nil),                        // 109: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 110: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 111: google.protobuf.Timestamp
+	(*BrokerBytes)(nil),                          // 65: taffrail.v1.BrokerBytes
+	(*ListReassignmentsRequest)(nil),             // 66: taffrail.v1.ListReassignmentsRequest
+	(*ListReassignmentsResponse)(nil),            // 67: taffrail.v1.ListReassignmentsResponse
+	(*ReassignmentStatus)(nil),                   // 68: taffrail.v1.ReassignmentStatus
+	(*ElectLeadersRequest)(nil),                  // 69: taffrail.v1.ElectLeadersRequest
+	(*ElectLeadersResponse)(nil),                 // 70: taffrail.v1.ElectLeadersResponse
+	(*ElectLeadersResult)(nil),                   // 71: taffrail.v1.ElectLeadersResult
+	(*AcceptLossRequest)(nil),                    // 72: taffrail.v1.AcceptLossRequest
+	(*AcceptLossResponse)(nil),                   // 73: taffrail.v1.AcceptLossResponse
+	(*AcceptLossResult)(nil),                     // 74: taffrail.v1.AcceptLossResult
+	(*LostRange)(nil),                            // 75: taffrail.v1.LostRange
+	(*DecommissionBrokerRequest)(nil),            // 76: taffrail.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),           // 77: taffrail.v1.DecommissionBrokerResponse
+	(*UnregisterBrokerRequest)(nil),              // 78: taffrail.v1.UnregisterBrokerRequest
+	(*UnregisterBrokerResponse)(nil),             // 79: taffrail.v1.UnregisterBrokerResponse
+	(*ReplaceDiskRequest)(nil),                   // 80: taffrail.v1.ReplaceDiskRequest
+	(*ReplaceDiskResponse)(nil),                  // 81: taffrail.v1.ReplaceDiskResponse
+	(*AddControllerRequest)(nil),                 // 82: taffrail.v1.AddControllerRequest
+	(*ControllerRef)(nil),                        // 83: taffrail.v1.ControllerRef
+	(*AddControllerResponse)(nil),                // 84: taffrail.v1.AddControllerResponse
+	(*RemoveControllerRequest)(nil),              // 85: taffrail.v1.RemoveControllerRequest
+	(*RemoveControllerResponse)(nil),             // 86: taffrail.v1.RemoveControllerResponse
+	(*TransferControllerLeadershipRequest)(nil),  // 87: taffrail.v1.TransferControllerLeadershipRequest
+	(*TransferControllerLeadershipResponse)(nil), // 88: taffrail.v1.TransferControllerLeadershipResponse
+	(*FinalizeFeatureLevelRequest)(nil),          // 89: taffrail.v1.FinalizeFeatureLevelRequest
+	(*FinalizeFeatureLevelResponse)(nil),         // 90: taffrail.v1.FinalizeFeatureLevelResponse
+	(*AclRule)(nil),                              // 91: taffrail.v1.AclRule
+	(*AclName)(nil),                              // 92: taffrail.v1.AclName
+	(*PrincipalQuota)(nil),                       // 93: taffrail.v1.PrincipalQuota
+	(*AlterAccessRequest)(nil),                   // 94: taffrail.v1.AlterAccessRequest
+	(*AlterAccessResponse)(nil),                  // 95: taffrail.v1.AlterAccessResponse
+	(*DescribeAccessRequest)(nil),                // 96: taffrail.v1.DescribeAccessRequest
+	(*DescribeAccessResponse)(nil),               // 97: taffrail.v1.DescribeAccessResponse
+	(*CheckAccessRequest)(nil),                   // 98: taffrail.v1.CheckAccessRequest
+	(*CheckAccessResponse)(nil),                  // 99: taffrail.v1.CheckAccessResponse
+	(*DescribeCallerRequest)(nil),                // 100: taffrail.v1.DescribeCallerRequest
+	(*DescribeCallerResponse)(nil),               // 101: taffrail.v1.DescribeCallerResponse
+	(*PartitionTier)(nil),                        // 102: taffrail.v1.PartitionTier
+	(*RestoreTopicRequest)(nil),                  // 103: taffrail.v1.RestoreTopicRequest
+	(*RestoreTopicResponse)(nil),                 // 104: taffrail.v1.RestoreTopicResponse
+	nil,                                          // 105: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 106: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	nil,                                          // 107: taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	(*durationpb.Duration)(nil),                  // 108: google.protobuf.Duration
+	(Partitioner)(0),                             // 109: taffrail.v1.Partitioner
+	(*status.Status)(nil),                        // 110: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 111: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 112: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	104, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	105, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
 	12,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
 	22,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
 	18,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
 	19,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
-	107, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
+	108, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
 	22,  // 6: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	108, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	109, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
 	23,  // 8: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
 	24,  // 9: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
 	0,   // 10: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
 	26,  // 11: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
 	25,  // 12: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
-	101, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
+	102, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
 	1,   // 14: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
 	27,  // 15: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	107, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	105, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	108, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	106, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
 	23,  // 18: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
 	12,  // 19: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
 	24,  // 20: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
@@ -7547,8 +7640,8 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	32,  // 22: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
 	36,  // 23: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
 	32,  // 24: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	109, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	110, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	110, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	111, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
 	41,  // 27: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
 	42,  // 28: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
 	39,  // 29: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
@@ -7558,20 +7651,20 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	2,   // 33: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
 	46,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
 	45,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	107, // 36: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	108, // 36: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
 	3,   // 37: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	107, // 38: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	108, // 38: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
 	49,  // 39: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
 	41,  // 40: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
 	51,  // 41: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
 	52,  // 42: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	111, // 43: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	110, // 44: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	112, // 43: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	111, // 44: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
 	50,  // 45: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
 	4,   // 46: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
 	5,   // 47: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
 	6,   // 48: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	110, // 49: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	111, // 49: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
 	55,  // 50: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
 	41,  // 51: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
 	18,  // 52: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
@@ -7585,108 +7678,109 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	60,  // 60: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
 	62,  // 61: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
 	32,  // 62: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	67,  // 63: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	109, // 64: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	68,  // 63: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	110, // 64: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
 	59,  // 65: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	67,  // 66: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	32,  // 67: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 68: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	32,  // 69: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	70,  // 70: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	32,  // 71: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	109, // 72: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	73,  // 73: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	32,  // 74: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 75: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	74,  // 76: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	109, // 77: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	41,  // 78: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 79: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	41,  // 80: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 81: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	82,  // 82: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	46,  // 83: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	82,  // 84: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	46,  // 85: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	91,  // 86: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 87: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 88: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	91,  // 89: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	91,  // 90: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	90,  // 91: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	90,  // 92: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	92,  // 93: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	90,  // 94: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 95: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	9,   // 96: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 97: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	90,  // 98: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	90,  // 99: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	92,  // 100: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	107, // 101: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
-	106, // 102: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	22,  // 103: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	11,  // 104: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	14,  // 105: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	102, // 106: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
-	16,  // 107: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	20,  // 108: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	28,  // 109: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	30,  // 110: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	33,  // 111: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	37,  // 112: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	43,  // 113: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	47,  // 114: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	53,  // 115: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	58,  // 116: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	63,  // 117: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	65,  // 118: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	68,  // 119: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	71,  // 120: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	75,  // 121: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	77,  // 122: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	79,  // 123: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	81,  // 124: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	84,  // 125: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	86,  // 126: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	88,  // 127: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	93,  // 128: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	95,  // 129: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	97,  // 130: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	99,  // 131: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	13,  // 132: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	15,  // 133: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	103, // 134: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
-	17,  // 135: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	21,  // 136: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	29,  // 137: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	31,  // 138: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	35,  // 139: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	38,  // 140: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	44,  // 141: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	48,  // 142: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	54,  // 143: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	61,  // 144: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	64,  // 145: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	66,  // 146: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	69,  // 147: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	72,  // 148: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	76,  // 149: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	78,  // 150: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	80,  // 151: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	83,  // 152: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	85,  // 153: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	87,  // 154: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	89,  // 155: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	94,  // 156: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	96,  // 157: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	98,  // 158: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	100, // 159: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	132, // [132:160] is the sub-list for method output_type
-	104, // [104:132] is the sub-list for method input_type
-	104, // [104:104] is the sub-list for extension type_name
-	104, // [104:104] is the sub-list for extension extendee
-	0,   // [0:104] is the sub-list for field type_name
+	65,  // 66: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
+	68,  // 67: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	32,  // 68: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 69: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	32,  // 70: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	71,  // 71: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	32,  // 72: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	110, // 73: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	74,  // 74: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	32,  // 75: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 76: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	75,  // 77: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	110, // 78: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	41,  // 79: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 80: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	41,  // 81: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 82: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	83,  // 83: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	46,  // 84: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	83,  // 85: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	46,  // 86: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	92,  // 87: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 88: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 89: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	92,  // 90: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	92,  // 91: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	91,  // 92: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	91,  // 93: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	93,  // 94: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	91,  // 95: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	93,  // 96: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	9,   // 97: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 98: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	91,  // 99: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	91,  // 100: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	93,  // 101: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	108, // 102: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	107, // 103: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	22,  // 104: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	11,  // 105: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	14,  // 106: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	103, // 107: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	16,  // 108: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	20,  // 109: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	28,  // 110: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	30,  // 111: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	33,  // 112: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	37,  // 113: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	43,  // 114: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	47,  // 115: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	53,  // 116: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	58,  // 117: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	63,  // 118: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	66,  // 119: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	69,  // 120: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	72,  // 121: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	76,  // 122: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	78,  // 123: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	80,  // 124: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	82,  // 125: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	85,  // 126: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	87,  // 127: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	89,  // 128: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	94,  // 129: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	96,  // 130: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	98,  // 131: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	100, // 132: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	13,  // 133: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	15,  // 134: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	104, // 135: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	17,  // 136: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	21,  // 137: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	29,  // 138: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	31,  // 139: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	35,  // 140: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	38,  // 141: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	44,  // 142: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	48,  // 143: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	54,  // 144: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	61,  // 145: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	64,  // 146: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	67,  // 147: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	70,  // 148: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	73,  // 149: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	77,  // 150: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	79,  // 151: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	81,  // 152: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	84,  // 153: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	86,  // 154: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	88,  // 155: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	90,  // 156: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	95,  // 157: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	97,  // 158: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	99,  // 159: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	101, // 160: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	133, // [133:161] is the sub-list for method output_type
+	105, // [105:133] is the sub-list for method input_type
+	105, // [105:105] is the sub-list for extension type_name
+	105, // [105:105] is the sub-list for extension extendee
+	0,   // [0:105] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -7718,21 +7812,21 @@ func file_taffrail_v1_admin_service_proto_init() {
 	}
 	file_taffrail_v1_admin_service_proto_msgTypes[52].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[53].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[56].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[57].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[59].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[62].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[58].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[60].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[63].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[64].OneofWrappers = []any{}
 	file_taffrail_v1_admin_service_proto_msgTypes[65].OneofWrappers = []any{}
-	file_taffrail_v1_admin_service_proto_msgTypes[75].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[66].OneofWrappers = []any{}
+	file_taffrail_v1_admin_service_proto_msgTypes[76].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
 			NumEnums:      11,
-			NumMessages:   96,
+			NumMessages:   97,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

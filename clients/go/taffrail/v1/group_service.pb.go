@@ -2333,6 +2333,7 @@ type DeleteGroupOffsetsRequest struct {
 	GroupId       string                 `protobuf:"bytes,1,opt,name=group_id,json=groupId,proto3" json:"group_id,omitempty"`
 	Partitions    []*GroupPosition       `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Lease         int64                  `protobuf:"varint,3,opt,name=lease,proto3" json:"lease,omitempty"`
+	ForgetTopics  bool                   `protobuf:"varint,4,opt,name=forget_topics,json=forgetTopics,proto3" json:"forget_topics,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2386,6 +2387,13 @@ func (x *DeleteGroupOffsetsRequest) GetLease() int64 {
 		return x.Lease
 	}
 	return 0
+}
+
+func (x *DeleteGroupOffsetsRequest) GetForgetTopics() bool {
+	if x != nil {
+		return x.ForgetTopics
+	}
+	return false
 }
 
 type DeleteGroupOffsetsResponse struct {
@@ -2618,13 +2626,14 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"\x05lease\x18\x01 \x01(\x03R\x05lease\x12\x1d\n" +
 	"\n" +
 	"timeout_ms\x18\x02 \x01(\x05R\ttimeoutMs\x12\x1a\n" +
-	"\bhandover\x18\x03 \x01(\fR\bhandover\"\x88\x01\n" +
+	"\bhandover\x18\x03 \x01(\fR\bhandover\"\xad\x01\n" +
 	"\x19DeleteGroupOffsetsRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12:\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1a.taffrail.v1.GroupPositionR\n" +
 	"partitions\x12\x14\n" +
-	"\x05lease\x18\x03 \x01(\x03R\x05lease\"\x1c\n" +
+	"\x05lease\x18\x03 \x01(\x03R\x05lease\x12#\n" +
+	"\rforget_topics\x18\x04 \x01(\bR\fforgetTopics\"\x1c\n" +
 	"\x1aDeleteGroupOffsetsResponse*N\n" +
 	"\bAssignor\x12\x18\n" +
 	"\x14ASSIGNOR_UNSPECIFIED\x10\x00\x12\x14\n" +

@@ -821,14 +821,30 @@ class PlanReassignmentRequest(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[str]] = ..., max_reassignments: _Optional[int] = ..., replication_factor: _Optional[int] = ...) -> None: ...
 
 class PlanReassignmentResponse(_message.Message):
-    __slots__ = ("reassignments", "moved_replica_count", "replication_factor")
+    __slots__ = ("reassignments", "moved_replica_count", "replication_factor", "brokers", "warnings")
     REASSIGNMENTS_FIELD_NUMBER: _ClassVar[int]
     MOVED_REPLICA_COUNT_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    BROKERS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     reassignments: _containers.RepeatedCompositeFieldContainer[PartitionReassignment]
     moved_replica_count: int
     replication_factor: int
-    def __init__(self, reassignments: _Optional[_Iterable[_Union[PartitionReassignment, _Mapping]]] = ..., moved_replica_count: _Optional[int] = ..., replication_factor: _Optional[int] = ...) -> None: ...
+    brokers: _containers.RepeatedCompositeFieldContainer[BrokerBytes]
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, reassignments: _Optional[_Iterable[_Union[PartitionReassignment, _Mapping]]] = ..., moved_replica_count: _Optional[int] = ..., replication_factor: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerBytes, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class BrokerBytes(_message.Message):
+    __slots__ = ("broker_id", "before_bytes", "after_bytes", "incoming_bytes")
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    BEFORE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    AFTER_BYTES_FIELD_NUMBER: _ClassVar[int]
+    INCOMING_BYTES_FIELD_NUMBER: _ClassVar[int]
+    broker_id: int
+    before_bytes: int
+    after_bytes: int
+    incoming_bytes: int
+    def __init__(self, broker_id: _Optional[int] = ..., before_bytes: _Optional[int] = ..., after_bytes: _Optional[int] = ..., incoming_bytes: _Optional[int] = ...) -> None: ...
 
 class ListReassignmentsRequest(_message.Message):
     __slots__ = ("page_size", "page_token", "topic")

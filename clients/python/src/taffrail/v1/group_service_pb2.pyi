@@ -428,14 +428,16 @@ class LeaseGroupResponse(_message.Message):
     def __init__(self, lease: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., handover: _Optional[bytes] = ...) -> None: ...
 
 class DeleteGroupOffsetsRequest(_message.Message):
-    __slots__ = ("group_id", "partitions", "lease")
+    __slots__ = ("group_id", "partitions", "lease", "forget_topics")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     LEASE_FIELD_NUMBER: _ClassVar[int]
+    FORGET_TOPICS_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     partitions: _containers.RepeatedCompositeFieldContainer[GroupPosition]
     lease: int
-    def __init__(self, group_id: _Optional[str] = ..., partitions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., lease: _Optional[int] = ...) -> None: ...
+    forget_topics: bool
+    def __init__(self, group_id: _Optional[str] = ..., partitions: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ..., lease: _Optional[int] = ..., forget_topics: bool = ...) -> None: ...
 
 class DeleteGroupOffsetsResponse(_message.Message):
     __slots__ = ()
