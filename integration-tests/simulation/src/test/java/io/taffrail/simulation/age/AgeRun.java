@@ -77,6 +77,7 @@ record AgeRun(
         operator.balance();
         cluster.awaitWhole();
         new SpreadChecks(cluster).checkAll();
+        new SpreadChecks(cluster).checkBytes();
         load.finishReaders();
         rest(cluster, load);
     }

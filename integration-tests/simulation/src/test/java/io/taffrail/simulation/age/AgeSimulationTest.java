@@ -89,7 +89,6 @@ final class AgeSimulationTest {
                         bug,
                         SeedSearch.CLUSTER_SEEDS,
                         seed -> AgeRun.of(seed, bug, episodes).violations().containsKey(expected));
-        
 
         assertThat(AgeRun.of(found, AgeBug.NONE, episodes).violations())
                 .describedAs("seed %d without the bug", found)

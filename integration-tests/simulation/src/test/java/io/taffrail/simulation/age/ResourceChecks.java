@@ -109,7 +109,7 @@ record ResourceChecks(AgeCluster cluster, Workload load) {
                         Violation.MEMORY, broker + " holds a closed log: " + objects.pathOf(log));
             }
         }
-        
+
         findings.atMost(
                 Violation.MEMORY,
                 "producers of " + broker,

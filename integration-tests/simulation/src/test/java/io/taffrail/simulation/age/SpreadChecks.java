@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.age;
 
+import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.simulation.SimBroker;
 import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 
 /** Checks of how each topic is spread over the running brokers. */
 record SpreadChecks(AgeCluster cluster) {
+    /** Difference that a balance leaves alone. */
+    private static final long IGNORED_BYTES = 16 << 10;
+
     void checkAll() {
         cluster.image().topicIdsByName().keySet().forEach(this::check);
     }
@@ -30,6 +35,28 @@ record SpreadChecks(AgeCluster cluster) {
                         what,
                         difference(assignments.stream().map(ids -> ids.get(0)).toList()),
                         1);
+    }
+
+    /**
+     * Allows a difference of one partition, because a move or a swap would lessen any larger one.
+     */
+    void checkBytes() {
+        List<LongSummaryStatistics> sizes = cluster.running().stream().map(this::logSizes).toList();
+        List<Long> sums = sizes.stream().map(LongSummaryStatistics::getSum).toList();
+        long largest = sizes.stream().mapToLong(LongSummaryStatistics::getMax).max().orElseThrow();
+        cluster.findings()
+                .atMost(
+                        Violation.BYTE_SPREAD,
+                        "difference between the bytes " + sums,
+                        Collections.max(sums) - Collections.min(sums),
+                        largest + IGNORED_BYTES);
+    }
+
+    private LongSummaryStatistics logSizes(SimBroker broker) {
+        return cluster.entriesOn(broker).stream()
+                .flatMap(entry -> broker.log(entry).stream())
+                .mapToLong(PartitionLog::sizeBytes)
+                .summaryStatistics();
     }
 
     private int difference(List<Integer> brokerIds) {

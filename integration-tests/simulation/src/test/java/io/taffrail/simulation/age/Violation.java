@@ -39,6 +39,8 @@ enum Violation {
     REPLICA_SPREAD,
     /** A broker is the preferred leader of too many or too few partitions of a topic. */
     LEADER_SPREAD,
+    /** A broker has far more bytes than another after a balance. */
+    BYTE_SPREAD,
     /** One survivor takes all leaderships of a failed broker. */
     ONE_HEIR,
     /** The run cannot continue, a node has thrown an exception, or replication is broken. */
