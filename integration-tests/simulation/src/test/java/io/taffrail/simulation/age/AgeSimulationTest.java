@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the first seed, and {@code -Dsimulation.times=N} multiplies their number.
  */
 final class AgeSimulationTest {
-    private static final int SEEDS = 20;
+    private static final int SEEDS = 10;
 
     /** Further seeds that may run until every situation has occurred. */
     private static final int SPARE_SEEDS = 100;

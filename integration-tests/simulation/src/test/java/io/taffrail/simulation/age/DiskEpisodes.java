@@ -102,7 +102,13 @@ record DiskEpisodes(AgeCluster cluster, Workload load, Operator operator) {
     private void makeRoom(SimBroker broker) {
         cluster.note("the disk of " + broker + " has room again");
         broker.disk().setCapacityBytes(AgeCluster.DISK_BYTES);
-        cluster.await(broker + " takes writes", () -> !isReadOnly(broker));
+        // A balance goes by the broker's last measurement.
+        cluster.await(
+                broker + " has noticed its room",
+                () ->
+                        !isReadOnly(broker)
+                                && (long) broker.count("taffrail.disk.size.bytes")
+                                        == AgeCluster.DISK_BYTES);
     }
 
     private boolean isReadOnly(SimBroker broker) {
