@@ -43,7 +43,6 @@ final class LocalReplica implements LogListener {
     private volatile FollowerReplica follower; // null unless another broker leads
     private volatile String unavailable; // null unless the log failed
     private volatile PartitionEntry entry;
-    private volatile boolean awaitsRoom;
     private volatile Optional<PartitionTier> tier = Optional.empty();
     private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
@@ -158,7 +157,6 @@ final class LocalReplica implements LogListener {
      */
     void opened(PartitionLog opened) {
         log = opened;
-        awaitsRoom = false;
         upkeep.changed();
         unavailable = null;
         health.opened(opened.recoveryReport().outcome());
@@ -167,18 +165,14 @@ final class LocalReplica implements LogListener {
     /** Marks the replica as offline, because its log cannot be opened. */
     void failed(String why) {
         unavailable = why;
-        awaitsRoom = false;
-    }
-
-    /** Marks the replica as offline until the disk has room to open its log. */
-    void awaitRoom(String why) {
-        unavailable = why;
-        awaitsRoom = true;
         upkeep.changed();
     }
 
-    boolean awaitsRoom() {
-        return awaitsRoom;
+    /**
+     * Returns whether the log could not be opened for a reason that may pass, such as a full disk.
+     */
+    boolean awaitsOpening() {
+        return log == null && unavailable != null && !health.reported();
     }
 
     void lead(LeaderReplica newLeader) {

@@ -12,6 +12,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,14 +66,7 @@ final class LogOpening {
         } catch (TooManyOpenFilesException e) {
             replica.failed("this broker has no file descriptor left for its log");
             return false;
-        } catch (DiskFullException e) {
-            LOG.warn(
-                    "cannot open the log of {} until its disk has room: {}",
-                    partition,
-                    e.getMessage());
-            replica.awaitRoom("its log cannot be opened: " + e.getMessage());
         } catch (IOException | RuntimeException | Error e) {
-            LOG.error("cannot open the log of {}", partition, e);
             failed(replica, e);
         }
         return true;
@@ -96,7 +90,14 @@ final class LogOpening {
      * A lack of memory, for example, does not mean that they are damaged.
      */
     private static void failed(LocalReplica replica, Throwable cause) {
-        replica.failed("its log cannot be opened: " + cause.getMessage());
+        String why = "its log cannot be opened: " + cause.getMessage();
+        boolean isNew = !replica.unavailable().equals(Optional.of(why));
+        if (isNew && cause instanceof DiskFullException) {
+            LOG.warn("{} waits for room on its disk, because {}", replica.partition(), why);
+        } else if (isNew) {
+            LOG.error("cannot open the log of {}", replica.partition(), cause);
+        }
+        replica.failed(why);
         if (cause instanceof NewerFormatException) {
             replica.health().keepFiles();
         }

@@ -81,7 +81,7 @@ final class ReplicaRepair {
     boolean isOver(LocalReplica replica) {
         return !replica.health().hasLostBytes()
                 && !isUnreported(replica)
-                && !replica.awaitsRoom()
+                && !replica.awaitsOpening()
                 && replica.log().map(log -> log.kept().isEmpty()).orElse(true);
     }
 

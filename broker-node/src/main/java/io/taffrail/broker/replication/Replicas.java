@@ -352,15 +352,15 @@ public final class Replicas {
 
     /**
      * Continues the repairs, which no change of the metadata may remind of: one has failed, a
-     * faulty replica has found more damage, the controller has refused a report, or there was no
-     * room to open a log. Also releases kept entries. Any thread. Blocks.
+     * faulty replica has found more damage, the controller has refused a report, or a log could not
+     * be opened. Also releases kept entries. Any thread. Blocks.
      */
     void tendRepairs() {
         queues.repairs.pass(this::tendRepair);
     }
 
     private long tendRepair(LocalReplica replica) {
-        if (repair.isPossible(replica) || repair.isUnreported(replica) || replica.awaitsRoom()) {
+        if (repair.isPossible(replica) || repair.isUnreported(replica) || replica.awaitsOpening()) {
             due.add(replica);
         }
         repair.releaseKept(replica);

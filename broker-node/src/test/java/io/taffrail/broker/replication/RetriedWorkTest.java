@@ -61,4 +61,21 @@ class RetriedWorkTest {
 
         assertThat(ScriptInvariants.values(follower.log())).containsExactly("a");
     }
+
+    @Test
+    void aLogIsOpenedOnceItsErrorHasPassed() throws IOException {
+        script.assign(1);
+        follower.disk()
+                .failAlways(
+                        operation -> operation.toString().contains("checkpoint"),
+                        () -> new IOException("Permission denied"));
+        script.assign(1, 2);
+        follower.tendRepairs();
+        assertThat(follower.openLog()).isEmpty();
+
+        follower.disk().clearFailures();
+        follower.tendRepairs();
+
+        assertThat(follower.local().follower()).isPresent();
+    }
 }
