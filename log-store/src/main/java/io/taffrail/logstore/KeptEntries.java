@@ -141,22 +141,51 @@ public final class KeptEntries {
         bytes.saveAs(file.in(log.directory()), log.context().room());
     }
 
+    /** Restarts the log like {@link PartitionLog#restartAt}, and deletes none of its entries. */
+    public void restartAt(RestartPoint leader, int leaderEpoch) throws IOException {
+        restartAt(leader, leaderEpoch, true);
+    }
+
     /**
      * Restarts the log like {@link PartitionLog#restartAt}, and keeps all its entries. If this
-     * replica has missed tombstones that the leader no longer has, it keeps nothing, because a
-     * restore would bring deleted keys back (P22).
+     * replica has missed tombstones that the leader no longer has, it releases them instead,
+     * because a restore would bring deleted keys back (P22).
+     *
+     * @param mayBeLastCopy whether released entries stay for the operator, as {@code .removed}
      */
-    public void restartAt(RestartPoint leader, int leaderEpoch) throws IOException {
+    public void restartAt(RestartPoint leader, int leaderEpoch, boolean mayBeLastCopy)
+            throws IOException {
         if (knownEndOffset() >= leader.tombstoneHorizon()) {
             log.restartAt(leader, segment -> keep(segment, leaderEpoch));
             return;
         }
         for (KeptFile file : List.copyOf(kept)) {
-            release(file, false);
+            release(file, mayBeLastCopy);
             kept.remove(file);
         }
         files().syncDirectory(log.directory()); // before the log has the leader's horizon
-        log.restartAt(leader);
+        log.restartAt(
+                leader,
+                mayBeLastCopy
+                        ? segment -> leaveToOperator(segment, leaderEpoch)
+                        : LogSegments.Rescue.NONE);
+    }
+
+    private void leaveToOperator(Segment segment, int leaderEpoch) throws IOException {
+        if (files().exists(segment.path()) && files().size(segment.path()) > 0) {
+            leaveToOperator(
+                    segment.path(),
+                    new KeptFile(segment.baseOffset(), segment.endOffset(), leaderEpoch));
+        }
+    }
+
+    private void leaveToOperator(Path path, KeptFile file) throws IOException {
+        Path removed = file.in(log.directory(), REMOVED_SUFFIX);
+        files().rename(path, removed);
+        LOG.warn(
+                "{}: {} may have records that the partition has lost. Delete it when you no longer need its bytes",
+                log.partition(),
+                removed);
     }
 
     /** Returns the offset below which this replica has missed no tombstone. */
@@ -253,12 +282,7 @@ public final class KeptEntries {
             files().delete(path);
             return;
         }
-        Path removed = file.in(log.directory(), REMOVED_SUFFIX);
-        files().rename(path, removed);
-        LOG.warn(
-                "{}: {} may have records that the partition has lost. Delete it when you no longer need its bytes",
-                log.partition(),
-                removed);
+        leaveToOperator(path, file);
     }
 
     private boolean isInLog(Path path) throws IOException {

@@ -21,11 +21,6 @@ import org.slf4j.LoggerFactory;
 final class DataDirectoryWatch implements DirectoryReport {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryWatch.class);
 
-    /**
-     * A disk is nearly full with less than one of so many parts above its reserve, as in the alert.
-     */
-    private static final int NEARLY_FULL_PARTS = 10;
-
     private final FileSystem files;
     private final DataDirectory directory;
     private final DiskReserve reserve;
@@ -116,13 +111,8 @@ final class DataDirectoryWatch implements DirectoryReport {
     }
 
     private void tidy() {
-        boolean lacksRoom =
-                readOnly()
-                        || (seen.totalBytes() > 0
-                                && seen.freeBytes() - reserveBytes
-                                        < seen.totalBytes() / NEARLY_FULL_PARTS);
         try {
-            for (Stray stray : directory.deleteStrays(replicas.strayRule(lacksRoom)::deletes)) {
+            for (Stray stray : directory.deleteStrays(replicas.strayRule(readOnly())::deletes)) {
                 LOG.info(
                         "deleted {}, a log that the cluster no longer places here",
                         stray.directory());

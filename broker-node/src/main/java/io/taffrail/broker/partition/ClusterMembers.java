@@ -22,4 +22,7 @@ public interface ClusterMembers {
      * Returns whether a broker may join an ISR: it is alive, not about to stop, and not read-only.
      */
     boolean mayJoin(int brokerId);
+
+    /** Returns the feature level in effect, which all brokers support. */
+    int featureLevel();
 }

@@ -422,7 +422,11 @@ final class FollowerReplica implements ReplicationTarget {
         }
         try {
             if (isInRepair()) {
-                log.kept().restartAt(from, leaderEpoch);
+                log.kept()
+                        .restartAt(
+                                from,
+                                leaderEpoch,
+                                entry.hasDamagedLeader() || entry.loss().isPresent());
                 unrestorableOffset = -1;
             } else {
                 log.restartAt(from);

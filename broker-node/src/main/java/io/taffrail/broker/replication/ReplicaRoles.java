@@ -189,6 +189,11 @@ final class ReplicaRoles {
     /** Other brokers, as the newest image describes them. */
     private final class Members implements ClusterMembers {
         @Override
+        public int featureLevel() {
+            return image.featureLevel();
+        }
+
+        @Override
         public OptionalLong brokerEpoch(int brokerId) {
             Optional<BrokerEntry> broker = image.broker(brokerId);
             return broker.isPresent()

@@ -11,7 +11,7 @@ import java.util.Optional;
  * Rule for when a broker deletes a stray (P4). Pure.
  *
  * @param brokerEpoch registration of this process; an image without it may be older than the logs
- * @param lacksRoom whether the disk is nearly full
+ * @param lacksRoom whether the disk has reached its reserve, and so refuses appends
  */
 public record StrayRule(MetadataImage image, int brokerId, long brokerEpoch, boolean lacksRoom) {
     private static final Duration KEPT_AT_MOST = Duration.ofHours(1);

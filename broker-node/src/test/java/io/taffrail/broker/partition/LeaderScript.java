@@ -3,6 +3,7 @@ package io.taffrail.broker.partition;
 
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -37,6 +38,11 @@ final class LeaderScript {
     private long nextSubscription;
 
     private final class Members implements ClusterMembers {
+        @Override
+        public int featureLevel() {
+            return FeatureLevel.MAX;
+        }
+
         @Override
         public OptionalLong brokerEpoch(int brokerId) {
             return OptionalLong.of(brokerEpochs.get(brokerId));

@@ -150,6 +150,10 @@ final class ReplicationScript {
         tell(controller.shortLog(endOffset));
     }
 
+    void featureLevel(int level) throws IOException {
+        tell(controller.featureLevel(level));
+    }
+
     void minIsr(int minIsr) throws IOException {
         tell(controller.minIsr(minIsr));
     }

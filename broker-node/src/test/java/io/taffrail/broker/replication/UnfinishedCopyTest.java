@@ -9,6 +9,7 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
 import java.time.Duration;
@@ -34,6 +35,7 @@ class UnfinishedCopyTest {
                                 "delete.retention.ms",
                                 "0"));
         script.invariants().compacts();
+        script.featureLevel(FeatureLevel.CONTINUED_COPIES);
         script.assign(1, 2, 3);
         script.elect(1, 1, 2);
         produce("a=1", "gone=deleted", "b=2", "c=3", "d=4", "e=5");
@@ -87,6 +89,15 @@ class UnfinishedCopyTest {
 
         assertThat(values(NEW)).isEqualTo(values(1));
         assertThat(script.broker(NEW).reports()).isEmpty();
+    }
+
+    @Test
+    void p22ACopyBeginsAgainWhileOlderBrokersMayTakePart() throws IOException {
+        script.featureLevel(FeatureLevel.CONTINUED_COPIES - 1);
+        deleteWithoutThird();
+        beginCopy();
+
+        assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
     }
 
     @Test
@@ -167,6 +178,10 @@ class UnfinishedCopyTest {
         script.copyAroundDamage(3);
 
         assertThat(values(3)).startsWith("1", "2");
+        assertThat(third.disk().list(log(3).directory()))
+                .filteredOn(file -> file.toString().endsWith(".removed"))
+                .as("both parts of its former log")
+                .hasSize(2);
     }
 
     private void deleteWithoutThird() throws IOException {

@@ -110,6 +110,9 @@ public final class FeatureLevel {
     /** Level at which a group's positions expire in topics that it no longer reads (G13). */
     public static final int UNREAD_TOPICS = 5;
 
+    /** Level at which an interrupted copy continues below the tombstone horizon (P22). */
+    public static final int CONTINUED_COPIES = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

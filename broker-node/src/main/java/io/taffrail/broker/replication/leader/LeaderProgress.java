@@ -171,7 +171,10 @@ final class LeaderProgress {
         return state.isOvertaken(
                 open,
                 new Removals(
-                        log.logStartOffset(), log.tombstoneHorizon(), log.compactedEndOffset()));
+                        log.logStartOffset(),
+                        log.tombstoneHorizon(),
+                        log.compactedEndOffset(),
+                        !log.damage().isEmpty()));
     }
 
     /**
