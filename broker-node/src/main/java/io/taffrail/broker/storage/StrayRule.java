@@ -32,8 +32,7 @@ public record StrayRule(MetadataImage image, int brokerId, long brokerEpoch, boo
         Optional<PartitionEntry> entry =
                 image.partition(partition.topicId(), partition.partition());
         // An unknown topic was most likely deleted. But controllers that were restored from a
-        // backup
-        // do not know it either, and then the operator needs time to save its logs.
+        // backup do not know it either, and then the operator needs time to save its logs.
         return entry.map(this::isSafeElsewhere).orElse(lacksRoom);
     }
 

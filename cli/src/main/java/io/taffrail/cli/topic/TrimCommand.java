@@ -34,7 +34,8 @@ import picocli.CommandLine.Spec;
         description = {
             "Delete the records of a topic before an offset or a time.",
             "Partitions that already start later are not changed. The command shows the new start"
-                    + " offset of each partition."
+                    + " offset of each partition.",
+            "Disk space is freed in whole segments: one that keeps a record keeps its size."
         })
 final class TrimCommand implements Callable<Integer> {
     private final Streams streams;
