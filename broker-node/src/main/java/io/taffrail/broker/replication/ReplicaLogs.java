@@ -57,6 +57,9 @@ public final class ReplicaLogs {
     /** Ends of the last stop, without those of logs that were deleted since. */
     private final Map<String, Long> knownEnds;
 
+    /** Those of them that were set aside since. Once deleted, they are not missing. */
+    private final Set<String> strays = ConcurrentHashMap.newKeySet();
+
     /**
      * @param flusher executor for rounds of fsync, each of which blocks a thread
      */
@@ -160,6 +163,9 @@ public final class ReplicaLogs {
      */
     PartitionLog open(TopicPartition partition, LogConfig config, LogListener listener)
             throws IOException {
+        if (strays.remove(partition.directoryName()) && !files.exists(pathOf(partition))) {
+            knownEnds.remove(partition.directoryName());
+        }
         Long cleanEnd = knownEnds.get(partition.directoryName());
         return open(
                 partition,
@@ -207,8 +213,16 @@ public final class ReplicaLogs {
     void setAside(TopicPartition partition) throws IOException {
         Path path = pathOf(partition);
         if (files.exists(path)) {
-            directory.renameToStray(path);
+            setAside(path);
         }
+    }
+
+    private void setAside(Path log) throws IOException {
+        String name = log.getFileName().toString();
+        if (knownEnds.containsKey(name)) {
+            strays.add(name);
+        }
+        directory.renameToStray(log);
     }
 
     /** Deletes the log of a deleted topic. Blocks. */
@@ -229,7 +243,7 @@ public final class ReplicaLogs {
                         "setting aside {}: the metadata does not place this log here. It will be"
                                 + " deleted later",
                         path);
-                directory.renameToStray(path);
+                setAside(path);
             }
         }
     }

@@ -14,6 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests when a log that is no longer placed on its broker gives its space back (P4). */
 class StrayScenarioTest {
@@ -32,6 +34,26 @@ class StrayScenarioTest {
 
         assertThat(third.deleteStrays(false)).hasSize(1);
         assertThat(third.disk().list(logs)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void p4AReplicaThatMovesBackAfterACleanStopHasLostNothing(boolean movedWhileStopped)
+            throws IOException {
+        var unused = script.append(1, "a");
+        script.replicate(2, 3);
+        third.cleanStop();
+        if (movedWhileStopped) {
+            script.assign(1, 2);
+            script.start(3);
+        } else {
+            script.start(3);
+            script.assign(1, 2);
+        }
+        assertThat(third.deleteStrays(true)).hasSize(1);
+        script.assign(1, 2, 3);
+        assertThat(third.log().damage()).isEmpty();
+        assertThat(third.reports()).isEmpty();
     }
 
     @Test
