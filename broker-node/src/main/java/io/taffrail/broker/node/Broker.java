@@ -145,6 +145,9 @@ public final class Broker implements AutoCloseable {
                 .upkeep()
                 .scheduleWithFixedDelay(membership.disk()::look, 0, 1, TimeUnit.SECONDS);
         setting.threads()
+                .upkeep()
+                .scheduleWithFixedDelay(held.journal()::eraseOldRecords, 1, 1, TimeUnit.HOURS);
+        setting.threads()
                 .timer() // the upkeep's thread hangs with the disk
                 .scheduleWithFixedDelay(
                         () -> onReady.accept(notReadyReasons().isEmpty()),

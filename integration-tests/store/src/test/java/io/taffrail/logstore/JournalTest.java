@@ -121,6 +121,28 @@ class JournalTest {
                 .toList();
     }
 
+    /** With 9 rounds, a checkpoint has begun and waits for more. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 9})
+    void aQuietJournalErasesItsRecordsAndGoesOn(int rounds) throws IOException {
+        Path file = JournaledNode.DATA.resolve("journal");
+        for (int i = 0; i < rounds; i++) {
+            acknowledge(logs.get(0), "secret");
+        }
+        node.journal.eraseOldRecords();
+        node.runAll();
+        assertThat(disk.contents(file)).asString().contains("secret");
+
+        node.journal.eraseOldRecords();
+        node.runAll();
+        node.journal.checkInvariants();
+        acknowledge(logs.get(0), "later");
+        assertThat(disk.contents(file)).asString().contains("later").doesNotContain("secret");
+        cutPowerAndStart();
+        assertThat(logs.get(0).logEndOffset()).isEqualTo(rounds + 2);
+        assertThat(logs.get(1).logEndOffset()).isOne();
+    }
+
     @Test
     void oneFsyncServesAllLogs() throws IOException {
         appendToAll();

@@ -107,6 +107,7 @@ public final class Journal {
     private long forcedBytes;
     private long blocksSinceEarlyForce;
     private long roundsSinceEarlyForce;
+    private long endAtLastErase = Long.MAX_VALUE; // none: the journal was empty then
     private boolean full; // the last record found no room in the ring
     private boolean roundRuns;
     private boolean checkpointRuns;
@@ -213,6 +214,7 @@ public final class Journal {
             durableEnd = next;
             forcedBytes = newStart.forcedBytes();
             emptied = true;
+            endAtLastErase = Long.MAX_VALUE;
         }
     }
 
@@ -510,6 +512,26 @@ public final class Journal {
             holders.add(oldest); // it stays a holder, so that the checkpoint sees a failure
         }
         var unused = oldest.force();
+    }
+
+    /**
+     * Empties the journal if it still has blocks from before the previous call, because a quiet one
+     * would keep copies of deleted records for months. A busy one overwrites them, and is left
+     * alone. Call this regularly. Does not block.
+     */
+    public void eraseOldRecords() {
+        synchronized (lock) {
+            if (state != State.RUNNING || roundRuns || !waiting.isEmpty()) {
+                return;
+            }
+            if (durableEnd < endAtLastErase || durableEnd - endAtLastErase >= start.blocks()) {
+                endAtLastErase = emptied ? Long.MAX_VALUE : durableEnd;
+                return;
+            }
+            state = State.PAUSED;
+        }
+        paceCheckpoint();
+        checkpointIfDue();
     }
 
     private void checkpointIfDue() {
