@@ -18,6 +18,7 @@ final class CompactableLog {
     private final LogGuard guard;
     private final LogChanges changes;
     private final LogSegments segments;
+    private final LogWriter writer;
     private final LogClaims claims;
     private final GroupCommit groupCommit;
 
@@ -26,12 +27,14 @@ final class CompactableLog {
             LogGuard guard,
             LogChanges changes,
             LogSegments segments,
+            LogWriter writer,
             LogClaims claims,
             GroupCommit groupCommit) {
         this.log = log;
         this.guard = guard;
         this.changes = changes;
         this.segments = segments;
+        this.writer = writer;
         this.claims = claims;
         this.groupCommit = groupCommit;
     }
@@ -74,6 +77,14 @@ final class CompactableLog {
                             return replacement;
                         })
                 .isPresent();
+    }
+
+    long activeBytes() {
+        return segments.active().summary().logBytes();
+    }
+
+    void closeActiveSegment() throws IOException {
+        changes.runInUpkeep(writer::roll);
     }
 
     TombstoneAges tombstoneAges() {

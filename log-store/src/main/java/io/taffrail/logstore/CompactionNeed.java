@@ -61,6 +61,22 @@ public final class CompactionNeed {
                 .sum();
     }
 
+    /**
+     * Returns whether work can become due before {@link #idleUntilMs}, because the disk fills or a
+     * checkpoint releases segments from the journal.
+     */
+    public boolean mayComeEarly() {
+        return backlogBytes() > 0
+                || log.compactable().activeBytes() >= CompactionSchedule.LEAST_BYTES;
+    }
+
+    /** Returns whether the disk is too full to wait until the active segment closes by itself. */
+    boolean needsActiveSegment() {
+        long bytes = log.compactable().activeBytes();
+        return bytes >= CompactionSchedule.LEAST_BYTES
+                && CompactionSchedule.crowdsTheDisk(bytes, log.environment().reserve().roomBytes());
+    }
+
     CompactionSchedule schedule() {
         long compactedEndOffset = log.compactedEndOffset();
         long cleanBytes = 0;

@@ -19,7 +19,7 @@ record CompactionSchedule(
     private static final Duration LONGEST_WAIT = Duration.ofDays(7);
 
     /** Size that a segment counts at least, so that tiny ones do not pile up. */
-    private static final int LEAST_BYTES = 64 << 10;
+    static final int LEAST_BYTES = 64 << 10;
 
     /** A log is quiet after a millisecond without appends for so many bytes: 4 minutes for 1 GB. */
     private static final int QUIET_BYTES_PER_MS = 4_000;
@@ -54,6 +54,11 @@ record CompactionSchedule(
         return Math.min(Math.max(deadlineMs, oldEnoughMs(first)), largeEnoughMs(roomBytes));
     }
 
+    /** Returns whether bytes that compaction has not seen are many beside the disk's free space. */
+    static boolean crowdsTheDisk(long bytes, long roomBytes) {
+        return bytes >= roomBytes / 4;
+    }
+
     private long largeEnoughMs(long roomBytes) {
         long bytes = 0;
         long fromMs = Long.MIN_VALUE;
@@ -62,7 +67,8 @@ record CompactionSchedule(
                     Math.max(segment.logBytes(), Math.min(LEAST_BYTES, config.segmentBytes() / 16));
             fromMs = Math.max(fromMs, oldEnoughMs(segment));
             double ratio = (double) bytes / (double) (bytes + cleanBytes);
-            if (ratio >= config.compactionPolicy().minDirtyRatio() || bytes >= roomBytes / 4) {
+            if (ratio >= config.compactionPolicy().minDirtyRatio()
+                    || crowdsTheDisk(bytes, roomBytes)) {
                 return fromMs;
             }
         }

@@ -80,9 +80,12 @@ public final class LogCompactor {
 
     /**
      * Runs the passes that are due, so that neither downtime nor a jump of the clock expires a
-     * tombstone early (P16).
+     * tombstone early (P16). Closes the active segment first if the disk is nearly full.
      */
     public Result run(RetentionClock clock, LongSupplier tombstoneEnd) throws IOException {
+        if (need.needsActiveSegment()) {
+            compactable.closeActiveSegment();
+        }
         Run run =
                 new Run(
                         () -> clock.nowMs(log.config().minCompactionLag()),

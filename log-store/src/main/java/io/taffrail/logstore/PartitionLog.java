@@ -177,7 +177,8 @@ public final class PartitionLog implements AutoCloseable {
                         aborts,
                         tail);
         this.compactable =
-                new CompactableLog(this, guard, changes, segments, claims, durability.rounds());
+                new CompactableLog(
+                        this, guard, changes, segments, writer, claims, durability.rounds());
     }
 
     // State

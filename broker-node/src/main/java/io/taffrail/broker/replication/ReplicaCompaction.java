@@ -145,9 +145,7 @@ public final class ReplicaCompaction implements AutoCloseable {
         if (failed.remove(log) != null) {
             LOG.info("{}: compaction works again", log.partition());
         }
-        // Nothing wakes a backlog when a checkpoint releases it from the journal, or the disk
-        // fills.
-        return log.compactionNeed().backlogBytes() > 0 ? AGAIN : log.compactionNeed().idleUntilMs();
+        return log.compactionNeed().mayComeEarly() ? AGAIN : log.compactionNeed().idleUntilMs();
     }
 
     private void compact(LocalReplica replica, PartitionLog log) throws IOException {

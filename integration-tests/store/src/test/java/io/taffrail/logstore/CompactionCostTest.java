@@ -161,6 +161,20 @@ class CompactionCostTest {
     }
 
     @Test
+    void aFullDiskDoesNotWaitForTheActiveSegment() throws IOException {
+        table.log.advanceLogStart(KEYS);
+        table.log.reconfigure(table.log.config().withSegmentBytes(1 << 30));
+        for (int i = 0; i < 200; i++) {
+            table.fill(0, 1);
+        }
+        assertThat(table.compactAfter(MINUTE).bytesRead()).isZero();
+        assertThat(table.log.compactionNeed().mayComeEarly()).isTrue();
+        table.leaveRoom(0);
+        table.compactAfter(MINUTE);
+        assertThat(table.records()).hasSize(1);
+    }
+
+    @Test
     void aFailedCopyIsRemoved() throws IOException {
         changeEverySegment();
         table.disk.failNext(
