@@ -10,6 +10,7 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.access.LiteralNames;
+import io.taffrail.cli.topic.TableGrowth;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -34,6 +35,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -109,11 +111,19 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
-    private void warnOfLackingReplicas(Wanted wanted, Map<String, TopicDescription> topics) {
+    private void warnOfTopics(Wanted wanted, Map<String, TopicDescription> topics) {
         for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
-            Optional.ofNullable(topics.get(topic.value().name()))
-                    .flatMap(present -> Difference.unmendedLack(topic.value(), present))
-                    .ifPresent(warning -> streams.err().println(place(topic.line()) + warning));
+            TopicDescription present = topics.get(topic.value().name());
+            if (present != null) {
+                Optional<String> growth =
+                        topic.value()
+                                .partitions()
+                                .flatMap(count -> TableGrowth.warning(present, count.value()));
+                Stream.concat(
+                                Difference.unmendedLack(topic.value(), present).stream(),
+                                growth.stream())
+                        .forEach(warning -> streams.err().println(place(topic.line()) + warning));
+            }
         }
     }
 
@@ -144,7 +154,7 @@ public final class ApplyCommand implements Callable<Integer> {
                         namesAccess
                                 ? TaffrailClient.await(admin.describeAccess())
                                 : AccessPolicy.EMPTY); // it needs a permission
-        warnOfLackingReplicas(wanted, topics);
+        warnOfTopics(wanted, topics);
         Changer changer = new Changer(RemoteAdmin.of(admin));
         Map<Change, Forecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());

@@ -105,9 +105,9 @@ final class DecommissionProgress {
                         .formatted(brokerId, status.remainingReplicaCount());
         if (isStuck()) {
             return left
-                    + " that cannot be moved, because too few other brokers are running ("
+                    + " that cannot be moved, because too few other brokers are running and have room ("
                     + named(status.stuckPartitions())
-                    + "). Start more brokers or lower the replication factor: the decommissioning then continues."
+                    + "). Start more brokers, free disk space or lower the replication factor: the decommissioning then continues."
                     + " 'taffrail cluster health' names moves that wait for a certain broker or for a leader";
         }
         return left + "; the decommissioning continues: " + text();

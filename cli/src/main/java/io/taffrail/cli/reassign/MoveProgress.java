@@ -4,10 +4,10 @@ package io.taffrail.cli.reassign;
 import io.taffrail.cli.ProgressBar;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.ReassignmentStatus;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
-import java.util.Set;
 
 /**
  * Progress of reassignments, including finished ones. If a leader does not report bytes, its
@@ -16,7 +16,7 @@ import java.util.Set;
 final class MoveProgress {
     private static final int LOOKS_UNTIL_STALLED = 30;
 
-    private final Set<PartitionRef> seen = new HashSet<>();
+    private final Map<PartitionRef, ReassignmentStatus> seen = new LinkedHashMap<>();
     private List<ReassignmentStatus> underWay = List.of();
     private int looksWithoutProgress;
 
@@ -27,7 +27,7 @@ final class MoveProgress {
     void update(List<ReassignmentStatus> now) {
         looksWithoutProgress = copied(now).equals(copied(underWay)) ? looksWithoutProgress + 1 : 0;
         underWay = now;
-        now.forEach(status -> seen.add(status.partition()));
+        now.forEach(status -> seen.put(status.partition(), status));
     }
 
     private static List<OptionalLong> copied(List<ReassignmentStatus> moves) {
@@ -43,6 +43,11 @@ final class MoveProgress {
 
     boolean isDone() {
         return underWay.isEmpty();
+    }
+
+    /** Returns the last known state of each reassignment. */
+    List<ReassignmentStatus> lastSeen() {
+        return List.copyOf(seen.values());
     }
 
     int total() {

@@ -74,7 +74,7 @@ public final class ReplicationFactorChange {
      * Waits until the reassignments are finished, and shows their progress. Ctrl-C ends only the
      * waiting.
      */
-    public void watch() throws InterruptedException {
+    public void watch() throws CommandFailedException, InterruptedException {
         new MoveWatch(admin, streams).run(topic, partition -> true);
     }
 }

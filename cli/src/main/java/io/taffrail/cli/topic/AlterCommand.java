@@ -168,6 +168,8 @@ final class AlterCommand implements Callable<Integer> {
     }
 
     private void addPartitions(Admin admin) {
+        TableGrowth.warning(TaffrailClient.await(admin.describeTopic(name)), partitions)
+                .ifPresent(streams.err()::println);
         List<PartitionDescription> added =
                 TaffrailClient.await(admin.createPartitions(name, partitions));
         streams.err()

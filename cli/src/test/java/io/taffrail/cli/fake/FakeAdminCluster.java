@@ -22,6 +22,8 @@ public final class FakeAdminCluster implements AutoCloseable {
     static final String LOST_DIRECTORY = "9d1c5e43-0a0b-4b63-8f0e-0f3c2a1b4d5e";
 
     final Map<String, ReassignmentStatus> moves = new TreeMap<>();
+    final Map<String, List<Integer>> movedTo = new TreeMap<>();
+    boolean cancelsMoves;
     final List<Message> changes = new ArrayList<>();
 
     /** Settings of topics, by topic. */
@@ -130,5 +132,10 @@ public final class FakeAdminCluster implements AutoCloseable {
     @Override
     public void close() {
         logs.close();
+    }
+
+    /** Lets moves end with the replicas that they began with, as if an operator cancelled them. */
+    public void cancelMovesBeforeTheirEnd() {
+        cancelsMoves = true;
     }
 }

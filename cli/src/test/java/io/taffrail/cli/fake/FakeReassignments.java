@@ -150,9 +150,16 @@ class FakeReassignments extends AdminServiceGrpc.AdminServiceImplBase {
                                     .addAllReassignments(List.copyOf(cluster.moves.values()))
                                     .build();
                     cluster.moves.replaceAll((name, status) -> further(status));
+                    cluster.moves.forEach(this::finishIfCopied);
                     cluster.moves.values().removeIf(status -> status.getRemainingBytes() == 0);
                     return response;
                 });
+    }
+
+    private void finishIfCopied(String name, ReassignmentStatus status) {
+        if (status.getRemainingBytes() == 0 && !cluster.cancelsMoves) {
+            cluster.movedTo.put(name, status.getAddingBrokerIdsList());
+        }
     }
 
     private static ReassignmentStatus further(ReassignmentStatus status) {

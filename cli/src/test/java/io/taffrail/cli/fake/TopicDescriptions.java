@@ -17,7 +17,10 @@ import io.taffrail.testsupport.fake.FakeTopic;
 import java.util.List;
 import java.util.Map;
 
-/** Descriptions of a cluster's topics. Every broker has a replica of every partition. */
+/**
+ * Descriptions of a cluster's topics. Every broker has a replica of every partition that has not
+ * moved.
+ */
 final class TopicDescriptions {
     private static final String DIRECTORY = "0b0f7c1e-5d3a-4c57-9d57-2f1c31a0b1c2";
 
@@ -82,6 +85,11 @@ final class TopicDescriptions {
             if (broker.isUp()) {
                 description.addIsr(broker.id());
             }
+        }
+        List<Integer> movedTo = cluster.movedTo.get(topic.name() + partition);
+        if (movedTo != null) {
+            description.clearReplicas();
+            movedTo.forEach(id -> description.addReplicasBuilder().setBrokerId(id));
         }
         if (withProgress) {
             description.setOffsets(offsets(log));

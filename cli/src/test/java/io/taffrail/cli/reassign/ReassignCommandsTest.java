@@ -96,6 +96,17 @@ class ReassignCommandsTest {
     }
 
     @Test
+    void watchFailsIfAMoveWasCancelled() {
+        move("--to", "2,1");
+        cluster.cancelMovesBeforeTheirEnd();
+        Cli.Result result = run("cluster", "reassign", "--watch");
+        assertThat(result.exitCode()).isOne();
+        assertThat(result.err())
+                .contains("cancelled: 2 of 2", "orders-0")
+                .doesNotContain("finished");
+    }
+
+    @Test
     void takesBackWhatIsUnderWay() {
         move("--to", "2,1");
 

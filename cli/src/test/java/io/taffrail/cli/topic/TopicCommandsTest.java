@@ -200,6 +200,15 @@ class TopicCommandsTest {
     }
 
     @Test
+    void morePartitionsForACompactedTopicGetAWarning() {
+        cluster.createTopic("orders", 2);
+        assertThat(topic("alter", "orders", "--partitions", 3).err()).doesNotContain("compacted");
+        topic("alter", "orders", "--config", "cleanup.policy=compact");
+        assertThat(topic("alter", "orders", "--partitions", 4).err())
+                .contains("never replaced or deleted");
+    }
+
+    @Test
     void theReplicationFactorIsChangedByMoves() {
         cluster.createTopic("orders", 2);
 

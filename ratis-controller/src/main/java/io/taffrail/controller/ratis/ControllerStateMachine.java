@@ -301,7 +301,10 @@ final class ControllerStateMachine extends BaseStateMachine {
 
     @Override
     public void notifyLogFailed(Throwable cause, LogEntryProto failedEntry) {
-        die("cannot write to the controllers' log: " + cause);
+        die(
+                "cannot write to the controllers' log: "
+                        + cause
+                        + ". Check that the disk of data.dir works and is not full");
     }
 
     @Override
