@@ -282,7 +282,7 @@ public final class TaskQueue {
         unstarted.clear();
         ofTopic.forEach(partition -> unstarted.put(partition, OptionalLong.empty()));
         ofDeadTopic.forEach(partition -> unstarted.put(partition, OptionalLong.of(0)));
-        unstarted.keySet().removeIf(table.lanes()::containsKey);
+        unstarted.keySet().removeIf(partition -> table.lanes().containsKey(partition));
         startNewPartitions();
     }
 
