@@ -172,7 +172,11 @@ final class LocalRead {
 
     private void take(ReadOutcome outcome) {
         if (outcome instanceof ReadOutcome.Failed failed && response.getRecordsCount() == 0) {
-            fail(failed.failure());
+            if (hasEarliestMoved()) {
+                startAt(Start.earliest(log));
+            } else {
+                fail(failed.failure());
+            }
         } else if (outcome instanceof ReadOutcome.Downloading download
                 && response.getRecordsCount() == 0) {
             whenDone(download.over(), failure -> failure.ifPresentOrElse(this::fail, this::gather));
@@ -184,6 +188,13 @@ final class LocalRead {
         } else {
             gathered();
         }
+    }
+
+    /** Returns whether retention or a trim has deleted the earliest offset since it was found. */
+    private boolean hasEarliestMoved() {
+        return bounds.start() instanceof StartPoint.Earliest
+                && leaderState.isEmpty() // only the leader decides the start (P28)
+                && nextOffset < log.logStartOffset();
     }
 
     private void gathered() {

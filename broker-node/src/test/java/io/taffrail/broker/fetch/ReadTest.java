@@ -71,6 +71,19 @@ class ReadTest {
     }
 
     @Test
+    void readsFromTheEarliestAlthoughRetentionHasJustPassedIt() {
+        Batches.appendEach(leader, "x", "y");
+        leader.afterEachVisibility(
+                () -> {
+                    leader.afterEachVisibility(() -> {});
+                    var unused = leader.deleteRecords(OptionalLong.of(1));
+                });
+        assertThat(fixture.blocking().read(request().build()).getRecordsList())
+                .extracting(ConsumedRecord::getOffset)
+                .containsExactly(1L);
+    }
+
+    @Test
     void saysThatNothingIsThere() {
         Batches.appendEach(leader, "x");
         ReadResponse end = fixture.blocking().read(at(1).build());
