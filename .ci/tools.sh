@@ -52,6 +52,8 @@ install_conda_package() {
 install_languages() {
   require python3 "Python 3.11 with its module venv"
   require go "the Go version of clients/go/go.mod"
+  GOFLAGS="$(go env GOFLAGS) -trimpath" # else Go compiles the stubs again for each copy of the package
+  export GOFLAGS
   require npm "Node 20.19 or newer"
   install_package gcc build-essential # for Go's race detector
 }

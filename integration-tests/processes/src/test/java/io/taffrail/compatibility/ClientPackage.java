@@ -32,8 +32,8 @@ enum ClientPackage {
 
         @Override
         Command command(Path copy, Path program) {
-            // The other tests have compiled the libraries with this flag.
-            return Command.of("go", "run", program).with("GOFLAGS", "-race");
+            // The other tests have compiled the libraries with these flags.
+            return Command.of("go", "run", program).with("GOFLAGS", "-race -trimpath");
         }
     },
     NODE(ReleasedNames.NODE, "mjs") {

@@ -89,6 +89,14 @@ public final class Python {
                         "--requirement",
                         requirements)
                 .runToInstall();
+        // Programs run with -B, so each of them would compile these packages again.
+        Command.of(
+                        "sh",
+                        "-c",
+                        "cd lib/*/site-packages && \"$0\" -m compileall -q grpc google/protobuf _pytest",
+                        INTERPRETER)
+                .in(HOME.resolve("venv"))
+                .runToInstall();
         Files.copy(requirements, INSTALLED);
     }
 
@@ -108,12 +116,7 @@ public final class Python {
             Path unfinished = Files.createTempDirectory(HOME, "lowest");
             List<Object> words =
                     new ArrayList<>(
-                            List.of(
-                                    "install",
-                                    "--no-compile",
-                                    "--only-binary=:all:",
-                                    "--target",
-                                    unfinished));
+                            List.of("install", "--only-binary=:all:", "--target", unfinished));
             words.addAll(pins);
             tool(HOME, "pip", words.toArray()).runToInstall();
             Files.move(unfinished, folder);
