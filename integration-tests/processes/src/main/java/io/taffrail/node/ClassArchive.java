@@ -60,11 +60,7 @@ final class ClassArchive {
     }
 
     private static List<String> find() throws IOException {
-        List<Path> entries =
-                Pattern.compile(Pattern.quote(File.pathSeparator))
-                        .splitAsStream(System.getProperty("java.class.path"))
-                        .map(Path::of)
-                        .toList();
+        List<Path> entries = split(System.getProperty("java.class.path"));
         Path ownClasses = ownClasses();
         List<Path> jars = entries.stream().filter(Files::isRegularFile).toList();
         List<Path> folders = entries.stream().filter(Files::isDirectory).toList();
@@ -80,13 +76,30 @@ final class ClassArchive {
         }
         List<Path> jarsFirst = new ArrayList<>(jars); // an archive contains only classes from jars
         jarsFirst.addAll(folders);
+        return options(archive(jars, ownClasses.getParent()), jarsFirst);
+    }
+
+    /** Returns the options for the jars of another build, whose archive is kept in this folder. */
+    static synchronized List<String> optionsForBuild(String classPath, Path folder)
+            throws IOException {
+        List<Path> jars = split(classPath);
+        return options(archive(jars, folder), jars);
+    }
+
+    private static List<String> options(Optional<Path> archive, List<Path> classPath) {
         List<String> options = new ArrayList<>();
-        archive(jars, ownClasses.getParent())
-                .ifPresent(archive -> options.add("-XX:SharedArchiveFile=" + archive));
+        archive.ifPresent(file -> options.add("-XX:SharedArchiveFile=" + file));
         // Warnings about the archive must not appear in a command's output.
         options.add("-Xlog:cds*=off");
-        options.addAll(List.of("-cp", join(jarsFirst)));
+        options.addAll(List.of("-cp", join(classPath)));
         return options;
+    }
+
+    private static List<Path> split(String classPath) {
+        return Pattern.compile(Pattern.quote(File.pathSeparator))
+                .splitAsStream(classPath)
+                .map(Path::of)
+                .toList();
     }
 
     private static String join(List<Path> entries) {

@@ -27,9 +27,11 @@ public final class ReleasedBuild {
     private static final Path ROOT = Path.of("../..").toAbsolutePath().normalize();
     private static final int BUILD_MINUTES = 20;
 
+    private final Release release;
     private final Path home;
 
-    private ReleasedBuild(Path home) {
+    private ReleasedBuild(Release release, Path home) {
+        this.release = release;
         this.home = home;
     }
 
@@ -37,7 +39,7 @@ public final class ReleasedBuild {
     public static ReleasedBuild of(Release release) throws IOException, InterruptedException {
         Path home = sources(release);
         require(run(home, "bin/taffrail", "version")); // builds it if necessary
-        return new ReleasedBuild(home);
+        return new ReleasedBuild(release, home);
     }
 
     /** Returns the source tree of a release, without compiling it. */
@@ -94,7 +96,11 @@ public final class ReleasedBuild {
     /** Returns a command that runs the released program. The caller adds the main class. */
     public List<String> java() throws IOException {
         List<String> java = new ArrayList<>(JavaCommand.of(NodeProcess.SHORT_LIVED));
-        java.addAll(List.of("-cp", classPath()));
+        // An archive is made with this build's client, which older nodes need not understand.
+        java.addAll(
+                release == Release.latest()
+                        ? ClassArchive.optionsForBuild(classPath(), home.resolve("cli/target"))
+                        : List.of("-cp", classPath()));
         return java;
     }
 
