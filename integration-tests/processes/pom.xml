@@ -147,5 +147,18 @@
         <test.forks>3</test.forks>
       </properties>
     </profile>
+    <profile>
+      <!-- Most of these tests wait for one node. The suites that inject faults keep the machine to themselves. -->
+      <id>processes</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>processes</value>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>2</test.forks>
+      </properties>
+    </profile>
   </profiles>
 </project>
