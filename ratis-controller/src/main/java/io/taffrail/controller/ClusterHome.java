@@ -21,4 +21,10 @@ public interface ClusterHome {
      * refuse to start with this node's data. Durable when this method returns.
      */
     void reached(int featureLevel) throws IOException;
+
+    /**
+     * Frees space, if the disk is full and the node holds some, before Raft writes entries of this
+     * size or a small file. Any thread may call it. Blocks.
+     */
+    void makeRoom(long bytes);
 }

@@ -185,7 +185,8 @@ public final class ControllerNode implements AutoCloseable {
                                 settings,
                                 directory,
                                 new MemberNews(
-                                        controller.events(), this::storeLevel, this::leaveGroup))
+                                        controller.events(), this::storeLevel, this::leaveGroup),
+                                environment.home()::makeRoom)
                         .start(formation, known, environment.tls());
         RemovalCheck removal =
                 new RemovalCheck(formation.self(), environment.connections(), raft::leave);

@@ -17,6 +17,7 @@ import io.taffrail.broker.server.ApiServer;
 import io.taffrail.broker.server.ApiServices;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.storage.DataDirectoryException;
+import io.taffrail.broker.storage.RaftSpare;
 import io.taffrail.controller.ClusterHome;
 import io.taffrail.controller.ControllerEnvironment;
 import io.taffrail.controller.ControllerNode;
@@ -24,6 +25,7 @@ import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.RaftTls;
+import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataImage;
@@ -277,6 +279,10 @@ public final class Node implements AutoCloseable {
     private ControllerNode startController(
             HostPort api, NodeEnvironment environment, Consumer<String> onDeath)
             throws ControllerStartException {
+        // Raft always writes to the real disk.
+        RaftSpare spare =
+                new RaftSpare(
+                        new NioFileSystem(), directory.path(), config.storage().reserveBytes());
         ControllerNode node =
                 ControllerNode.start(
                         new ControllerSettings(
@@ -299,15 +305,30 @@ public final class Node implements AutoCloseable {
                         new ControllerEnvironment(
                                 environment.clock(),
                                 environment.connections()::open,
-                                new Home(),
+                                new Home(spare),
                                 onDeath,
                                 security.map(Node::raftTls)));
         node.registerMetrics(registry);
+        var unused =
+                threads.executors()
+                        .upkeep()
+                        .scheduleWithFixedDelay(spare::keep, 0, 1, TimeUnit.SECONDS);
         return node;
     }
 
     /** Stores in the data directory what the controller learns about its cluster. */
     private final class Home implements ClusterHome {
+        private final RaftSpare spare;
+
+        Home(RaftSpare spare) {
+            this.spare = spare;
+        }
+
+        @Override
+        public void makeRoom(long bytes) {
+            spare.makeRoom(bytes);
+        }
+
         @Override
         public void belongTo(String clusterId) throws IOException {
             directory.joinCluster(clusterId);

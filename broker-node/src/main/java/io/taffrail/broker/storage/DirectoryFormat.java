@@ -29,6 +29,7 @@ record DirectoryFormat(FileSystem files, Path directory) {
                     NodeProperties.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     DataDirectory.TIER,
                     SpareFile.FILE_NAME,
+                    RaftSpare.FILE_NAME,
                     "lost+found");
 
     /** Creates the directory if it is missing. It is durable when this returns. */

@@ -43,6 +43,9 @@ public final class TestSettings {
 
             @Override
             public void reached(int featureLevel) {}
+
+            @Override
+            public void makeRoom(long bytes) {}
         };
     }
 

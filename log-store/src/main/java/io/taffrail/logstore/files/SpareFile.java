@@ -22,9 +22,13 @@ public final class SpareFile {
     private final Path path;
 
     public SpareFile(FileSystem files, Path directory) {
+        this(files, directory, FILE_NAME);
+    }
+
+    public SpareFile(FileSystem files, Path directory, String name) {
         this.files = files;
         this.directory = directory;
-        this.path = directory.resolve(FILE_NAME);
+        this.path = directory.resolve(name);
     }
 
     /** Lets the file grow to {@code bytes}, if the disk then still has as many free. */
@@ -52,11 +56,23 @@ public final class SpareFile {
         if (size == 0) {
             return false;
         }
+        shrinkTo(size < STEP_BYTES ? 0 : size / 2);
+        return true;
+    }
+
+    /** Frees what the disk lacks of {@code freeBytes}, but keeps at least {@code keptBytes}. */
+    public synchronized void releaseUntil(long freeBytes, long keptBytes) throws IOException {
+        long lackingBytes = freeBytes - files.usableBytes(directory);
+        if (lackingBytes > 0 && size() > keptBytes) {
+            shrinkTo(Math.max(keptBytes, size() - lackingBytes));
+        }
+    }
+
+    private void shrinkTo(long bytes) throws IOException {
         try (LogFile file = files.open(path, OpenMode.READ_WRITE)) {
-            file.truncate(size < STEP_BYTES ? 0 : size / 2);
+            file.truncate(bytes);
             file.force(); // some file systems reuse blocks only after their next commit
         }
-        return true;
     }
 
     /** Calls {@link #release} if the disk has less free space than that adds. */

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongConsumer;
 import org.apache.ratis.io.MD5Hash;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RoleInfoProto;
@@ -49,9 +50,13 @@ final class ControllerStateMachine extends BaseStateMachine {
     private static final Logger log = LoggerFactory.getLogger(ControllerStateMachine.class);
     private static final Message NOTHING = Message.EMPTY;
 
+    /** Free space that a snapshot leaves to the log. */
+    private static final long LOG_ROOM_BYTES = 256 << 10;
+
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final QuorumEvents events;
     private final RaftFolders folders;
+    private final LongConsumer makeRoom;
     private final FirstEntry firstEntry;
     private final AtomicBoolean ended = new AtomicBoolean();
     private volatile ControllerState state = ControllerState.EMPTY;
@@ -68,7 +73,12 @@ final class ControllerStateMachine extends BaseStateMachine {
         void isHere() throws IOException;
     }
 
-    ControllerStateMachine(QuorumEvents events, RaftFolders folders, FirstEntry firstEntry) {
+    ControllerStateMachine(
+            QuorumEvents events,
+            RaftFolders folders,
+            LongConsumer makeRoom,
+            FirstEntry firstEntry) {
+        this.makeRoom = makeRoom;
         this.events = events;
         this.folders = folders;
         this.firstEntry = firstEntry;
@@ -166,7 +176,14 @@ final class ControllerStateMachine extends BaseStateMachine {
             return RaftLog.INVALID_LOG_INDEX;
         }
         try {
-            writeSnapshot(captured, last);
+            byte[] body = SnapshotCodec.encode(captured);
+            if (snapshots.toFile().getUsableSpace() < body.length + LOG_ROOM_BYTES) {
+                log.warn(
+                        "the disk of {} is too full for a snapshot, so the controllers' log keeps its entries. Free some space",
+                        snapshots);
+                return RaftLog.INVALID_LOG_INDEX;
+            }
+            writeSnapshot(body, last);
             return last.getIndex();
         } catch (RuntimeException | Error e) {
             // Ratis would retry at once and forever, even while it is being stopped.
@@ -175,14 +192,21 @@ final class ControllerStateMachine extends BaseStateMachine {
         }
     }
 
-    private void writeSnapshot(ControllerState captured, TermIndex last) throws IOException {
+    private void writeSnapshot(byte[] body, TermIndex last) throws IOException {
         File file = storage.getSnapshotFile(last.getTerm(), last.getIndex());
-        SnapshotFile.write(file.toPath(), SnapshotCodec.encode(captured));
+        SnapshotFile.write(file.toPath(), body);
         MD5Hash md5 = MD5FileUtil.computeAndSaveMd5ForFile(file); // Ratis needs it
         folders.forceSnapshots();
         storage.updateLatestSnapshot(
                 new SingleFileSnapshotInfo(new FileInfo(file.toPath(), md5), last));
         log.info("wrote the snapshot {}", file);
+    }
+
+    /** Called at the leader before a command enters the log. */
+    @Override
+    public TransactionContext preAppendTransaction(TransactionContext transaction) {
+        makeRoom.accept(transaction.getStateMachineLogEntry().getSerializedSize());
+        return transaction;
     }
 
     @Override
@@ -281,6 +305,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     @Override
     public void notifyLeaderChanged(RaftGroupMemberId self, RaftPeerId leader) {
         if (self.getPeerId().equals(leader)) {
+            makeRoom.accept(0); // its term begins a new segment
             try {
                 forceVote();
             } catch (IOException e) {

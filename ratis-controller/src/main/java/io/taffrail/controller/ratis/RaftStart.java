@@ -16,6 +16,7 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -31,10 +32,20 @@ public final class RaftStart {
     private final ControllerSettings settings;
     private final RaftDirectory directory;
     private final QuorumEvents events;
+    private final LongConsumer makeRoom;
     private final RaftFolders.Disk disk;
 
-    public RaftStart(ControllerSettings settings, RaftDirectory directory, QuorumEvents events) {
-        this(settings, directory, events, RaftFolders.Disk.REAL);
+    /**
+     * Prepares the start.
+     *
+     * @param makeRoom called before Raft writes, with the size of the entries
+     */
+    public RaftStart(
+            ControllerSettings settings,
+            RaftDirectory directory,
+            QuorumEvents events,
+            LongConsumer makeRoom) {
+        this(settings, directory, events, makeRoom, RaftFolders.Disk.REAL);
     }
 
     /**
@@ -44,7 +55,9 @@ public final class RaftStart {
             ControllerSettings settings,
             RaftDirectory directory,
             QuorumEvents events,
+            LongConsumer makeRoom,
             RaftFolders.Disk disk) {
+        this.makeRoom = makeRoom;
         this.settings = settings;
         this.directory = directory;
         this.events = events;
@@ -69,9 +82,10 @@ public final class RaftStart {
         if (formation.stage() == Stage.FORMED && !formation.peers().isEmpty()) {
             requireMembers(group);
         }
+        makeRoom.accept(0);
         ControllerStateMachine machine =
                 new ControllerStateMachine(
-                        events, new RaftFolders(disk), () -> writeFormed(formation));
+                        events, new RaftFolders(disk), makeRoom, () -> writeFormed(formation));
         MajorityCheck majority = new MajorityCheck();
         RaftServer server = null;
         try {
@@ -156,7 +170,7 @@ public final class RaftStart {
                 .build();
     }
 
-    private static Parameters parameters(
+    private Parameters parameters(
             PeerName self, ControllerStateMachine machine, Optional<RaftTls> tls) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
@@ -166,6 +180,7 @@ public final class RaftStart {
                         builder.protocolNegotiator(new RaftNegotiator(tls.get()));
                     }
                     return builder.intercept(new DurableVotes(machine::forceVote))
+                            .intercept(new RoomForRequests(makeRoom))
                             .intercept(new AddresseeCheck(self));
                 });
         return parameters;

@@ -11,9 +11,11 @@ import io.taffrail.model.cluster.DirectoryId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -47,6 +49,7 @@ class FollowerTest {
     private static final PeerName FOLLOWER = new PeerName(1, TestSettings.DIRECTORY);
 
     @TempDir private Path folder;
+    private final Queue<Long> roomAsked = new ConcurrentLinkedQueue<>();
 
     private final BlockingQueue<CompletableFuture<AppendEntriesReplyProto>> replies =
             new LinkedBlockingQueue<>();
@@ -77,6 +80,10 @@ class FollowerTest {
                             .isEqualTo(AppendResult.SUCCESS);
                     next = acknowledged + 1;
                 }
+                assertThat(roomAsked)
+                        .as("room for the start and for entries, but not for heartbeats")
+                        .hasSize(1 + 2 * ROUNDS)
+                        .startsWith(0L, (long) entries(0, 1).getSerializedSize());
             } finally {
                 channel.shutdownNow();
             }
@@ -90,7 +97,7 @@ class FollowerTest {
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), FOLLOWER);
         directory.open();
         directory.store(formation);
-        return new RaftStart(settings, directory, new RecordedEvents())
+        return new RaftStart(settings, directory, new RecordedEvents(), roomAsked::add)
                 .start(formation, List.of(), Optional.empty());
     }
 

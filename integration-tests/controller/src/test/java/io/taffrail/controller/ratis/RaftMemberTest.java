@@ -72,7 +72,7 @@ class RaftMemberTest {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        return new RaftStart(settings, directory, events)
+        return new RaftStart(settings, directory, events, bytes -> {})
                 .start(formation, List.of(), Optional.empty());
     }
 

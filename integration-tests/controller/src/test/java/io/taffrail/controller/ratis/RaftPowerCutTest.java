@@ -77,7 +77,7 @@ class RaftPowerCutTest {
         }
         RecordedEvents events = new RecordedEvents();
         RaftMember member =
-                new RaftStart(settings, directory, events, disk)
+                new RaftStart(settings, directory, events, bytes -> {}, disk)
                         .start(found.orElseThrow(), List.of(), Optional.empty());
         if (others.length == 0) {
             assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS))
