@@ -6,6 +6,7 @@ import io.taffrail.logstore.compaction.RewritePlan;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
+import io.taffrail.logstore.segment.Room;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentDraft;
@@ -33,7 +34,7 @@ final class CompactedCopy {
     private static final int FORCE_BYTES = 32 << 20;
 
     private final SegmentContext context;
-    private final DiskReserve reserve;
+    private final Room room;
     private final List<Segment> originals;
     private final RewritePlan.Group plan;
     private final Path path;
@@ -44,7 +45,7 @@ final class CompactedCopy {
 
     CompactedCopy(PartitionLog log, List<Segment> originals, RewritePlan.Group plan) {
         this.context = log.context();
-        this.reserve = log.environment().reserve();
+        this.room = log.environment().reserve().room(plan.keptBytes() <= plan.bytesBefore() / 2);
         this.originals = originals;
         this.plan = plan;
         this.path = CompactionSwap.newFile(context, originals.get(0).baseOffset());
@@ -67,7 +68,7 @@ final class CompactedCopy {
      * @throws DiskFullException as soon as the rest of the file would not fit
      */
     CompactionSwap write(CompactionReader reader, CompactionFilter filter) throws IOException {
-        requireRoom(plan.keptBytes());
+        room.require(plan.keptBytes());
         long endOffset = originals.get(originals.size() - 1).endOffset();
         try (LogFile file = context.files().open(path, OpenMode.CREATE)) {
             file.truncate(0);
@@ -112,21 +113,11 @@ final class CompactedCopy {
     private void writeBytes(LogFile file, ByteBuffer bytes) throws IOException {
         long position = bytesWritten;
         int count = bytes.remaining();
-        requireRoom(Math.max(count, plan.keptBytes() - position));
+        room.require(Math.max(count, plan.keptBytes() - position));
         file.write(position, bytes);
         bytesWritten += count;
         if (bytesWritten / FORCE_BYTES > position / FORCE_BYTES) {
             file.force();
-        }
-    }
-
-    private void requireRoom(long bytes) throws DiskFullException {
-        long roomBytes = reserve.roomForCopy(plan.keptBytes() <= plan.bytesBefore() / 2);
-        if (bytes > roomBytes) {
-            throw new DiskFullException(
-                    "the disk needs %d more free bytes for a compacted copy of %s"
-                            .formatted(bytes - roomBytes, originals.get(0).path()),
-                    null);
         }
     }
 

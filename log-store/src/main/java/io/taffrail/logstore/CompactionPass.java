@@ -74,7 +74,7 @@ final class CompactionPass {
                         .filter(age -> config.delete())
                         .map(age -> age.toMillis() / 4)
                         .orElse(Long.MAX_VALUE);
-        long roomBytes = log.environment().reserve().roomForCopy(false);
+        long roomBytes = log.environment().reserve().roomBytes();
         return new RewritePlan(
                         config.segmentBytes(), roomBytes / 4, maxSpanMs, log.compactedEndOffset())
                 .groups(surveys);

@@ -4,6 +4,7 @@ package io.taffrail.logstore;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SpareFile;
+import io.taffrail.logstore.segment.Room;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,29 +76,23 @@ public final class DiskReserve {
     }
 
     /**
-     * Returns how much compaction may still write of a copy. Asks the file system.
+     * Returns the room for a copy. A refusal does not make the disk {@link #exhausted}, because
+     * appends may still fit.
      *
      * @param freesSpace whether the copy replaces at least twice its size. It may then borrow a
-     *     quarter of the reserve, because otherwise a disk that is full of superseded records would
-     *     stay full
+     *     quarter of the reserve, because otherwise a disk that is full of dead records would stay
+     *     full
      */
-    synchronized long roomForCopy(boolean freesSpace) {
-        ask();
-        return freesSpace
-                ? Math.max(roomBytes, roomBytes + reserveBytes / 4)
-                : roomBytes; // max, because unknown room would overflow
+    Room room(boolean freesSpace) {
+        return bytes -> require(bytes - (freesSpace ? reserveBytes / 4 : 0));
     }
 
-    /**
-     * Implements {@link io.taffrail.logstore.segment.Room}. A refusal does not make the disk {@link
-     * #exhausted}, because appends may still fit.
-     */
-    synchronized void requireRoom(long bytes) throws DiskFullException {
+    private synchronized void require(long bytes) throws DiskFullException {
         ask();
         if (bytes > roomBytes) {
             throw new DiskFullException(
-                    "a copy needs %d more bytes, but the disk that holds %s has only %d above its reserve. Free some space"
-                            .formatted(bytes, directory, Math.max(0, roomBytes)),
+                    "the disk that holds %s needs %d more free bytes for a copy"
+                            .formatted(directory, bytes - roomBytes),
                     null);
         }
     }

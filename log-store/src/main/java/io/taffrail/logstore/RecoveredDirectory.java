@@ -50,7 +50,7 @@ record RecoveredDirectory(
                         config.indexIntervalBytes(),
                         environment.producers().max(),
                         environment.producers()::keepsAbortsOnDisk,
-                        environment.reserve()::requireRoom);
+                        environment.reserve().room(/* freesSpace= */ false));
         JournalState journal =
                 environment.journal().isPresent()
                         ? environment.journal().get().beforeOpening(directory)
