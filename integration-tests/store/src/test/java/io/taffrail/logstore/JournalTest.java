@@ -134,8 +134,10 @@ class JournalTest {
         assertThat(disk.contents(file)).asString().contains("secret");
 
         node.journal.eraseOldRecords();
+        assertThat(node.journal.status().state()).isEqualTo(JournalStatus.State.IN_USE);
         node.runAll();
         node.journal.checkInvariants();
+        assertThat(disk.contents(file)).asString().doesNotContain("secret");
         acknowledge(logs.get(0), "later");
         assertThat(disk.contents(file)).asString().contains("later").doesNotContain("secret");
         cutPowerAndStart();

@@ -69,6 +69,8 @@ public final class Journal {
         RUNNING,
         /** Takes records again after a checkpoint has emptied it. */
         PAUSED,
+        /** Like {@link #PAUSED}, but only to erase old records, so nothing is wrong. */
+        ERASING,
         /** Takes no records before a restart. A checkpoint empties it. */
         FAILED,
         /** Takes no records and keeps its files, which the next start replays (P18). */
@@ -278,6 +280,7 @@ public final class Journal {
                         case RUNNING ->
                                 full ? JournalStatus.State.FULL : JournalStatus.State.IN_USE;
                         case PAUSED -> JournalStatus.State.FULL;
+                        case ERASING -> JournalStatus.State.IN_USE;
                         case FAILED -> JournalStatus.State.FAILED;
                         case KEPT -> JournalStatus.State.KEPT;
                     };
@@ -479,7 +482,7 @@ public final class Journal {
     private void stop(IOException cause) {
         boolean passes = cause instanceof ResourceExhaustedException;
         synchronized (lock) {
-            if (state != State.RUNNING && state != State.PAUSED) {
+            if (state != State.RUNNING && state != State.PAUSED && state != State.ERASING) {
                 return;
             }
             state = passes ? State.PAUSED : State.FAILED;
@@ -528,7 +531,7 @@ public final class Journal {
                 endAtLastErase = emptied ? Long.MAX_VALUE : durableEnd;
                 return;
             }
-            state = State.PAUSED;
+            state = State.ERASING;
         }
         paceCheckpoint();
         checkpointIfDue();
@@ -539,7 +542,7 @@ public final class Journal {
             boolean due =
                     switch (state) {
                         case RUNNING -> durableEnd - start.first() >= start.blocks() / 2;
-                        case PAUSED, FAILED -> !emptied && !roundRuns && waiting.isEmpty();
+                        case PAUSED, ERASING, FAILED -> !emptied && !roundRuns && waiting.isEmpty();
                         case NEW, KEPT, CLOSED -> false;
                     };
             if (checkpointRuns || !due) {
@@ -616,6 +619,11 @@ public final class Journal {
             }
         } catch (ResourceExhaustedException e) {
             LOG.debug("cannot free the journal's blocks yet", e);
+            synchronized (lock) {
+                if (state == State.ERASING) {
+                    state = State.PAUSED;
+                }
+            }
             return false;
         } catch (IOException e) {
             stop(e);
@@ -624,7 +632,7 @@ public final class Journal {
         }
         synchronized (lock) {
             full = false;
-            if (stopped && state == State.PAUSED) {
+            if (stopped && (state == State.PAUSED || state == State.ERASING)) {
                 state = State.RUNNING;
             }
         }

@@ -46,15 +46,19 @@ final class JournalFile implements Closeable {
      */
     void format() throws IOException {
         file.truncate(0);
+        writeEmptyPage();
+    }
+
+    private void writeEmptyPage() throws IOException {
         begin(new JournalStart(0, Block.PER_PAGE, 0), 0);
         seal();
         finish();
     }
 
-    /** Frees all but the first page. */
+    /** Frees all but the first page, and erases the records in that. Durable when it returns. */
     void shrink() throws IOException {
         file.truncate(Block.PAGE_BYTES);
-        file.force();
+        writeEmptyPage();
     }
 
     /** Extends the file with zeros, and writes only the last page. The next round forces that. */
