@@ -3,6 +3,8 @@ package io.taffrail.logstore;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.compaction.TombstoneAges;
+import io.taffrail.logstore.epoch.LeaderEpochs;
+import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.segment.Segment;
 import java.io.IOException;
 import java.util.List;
@@ -20,6 +22,7 @@ final class CompactableLog {
     private final LogSegments segments;
     private final LogWriter writer;
     private final LogClaims claims;
+    private final LeaderEpochs epochs;
     private final GroupCommit groupCommit;
 
     CompactableLog(
@@ -29,6 +32,7 @@ final class CompactableLog {
             LogSegments segments,
             LogWriter writer,
             LogClaims claims,
+            LeaderEpochs epochs,
             GroupCommit groupCommit) {
         this.log = log;
         this.guard = guard;
@@ -36,6 +40,7 @@ final class CompactableLog {
         this.segments = segments;
         this.writer = writer;
         this.claims = claims;
+        this.epochs = epochs;
         this.groupCommit = groupCommit;
     }
 
@@ -77,6 +82,35 @@ final class CompactableLog {
                             return replacement;
                         })
                 .isPresent();
+    }
+
+    /**
+     * Closes and forces a segment, so that only the stable offset keeps it out of {@link
+     * #segments}.
+     */
+    void settle(Segment segment) throws IOException {
+        changes.runInUpkeep(
+                () -> {
+                    if (segments.active() == segment) {
+                        writer.roll();
+                    }
+                });
+        if (segment.endOffset() > claims.replayStartOffset()) {
+            log.flush();
+            guard.exclusivelyInUpkeep(
+                    () -> claims.raiseRecoveryPoint(groupCommit.durableEndOffset()));
+        }
+    }
+
+    /** Calls {@link LogSegments#replaceFirst}. */
+    void replaceFirst(Segment first, CompactionSwap swap, ProducerStates producers, long generation)
+            throws IOException {
+        changes.runInUpkeep(
+                () -> {
+                    requireGeneration(generation);
+                    segments.replaceFirst(first, swap, producers);
+                    epochs.truncateFromStart(segments.current().get(0).baseOffset());
+                });
     }
 
     long activeBytes() {

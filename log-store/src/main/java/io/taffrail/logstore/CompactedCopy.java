@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * File with what compaction keeps of neighbouring segments. It spares the disk's reserve. For one
- * thread.
+ * File with what compaction keeps of neighbouring segments, or what a trim has left of one. It
+ * spares the disk's reserve. For one thread.
  */
 final class CompactedCopy {
     private static final Logger LOG = LoggerFactory.getLogger(CompactedCopy.class);
@@ -36,7 +36,8 @@ final class CompactedCopy {
     private final SegmentContext context;
     private final Room room;
     private final List<Segment> originals;
-    private final RewritePlan.Group plan;
+    private final long baseOffset;
+    private final long keptBytes;
     private final Path path;
     private final SegmentDraft draft;
     private final EntryRewriter rewriter;
@@ -44,18 +45,28 @@ final class CompactedCopy {
     private long bytesWritten;
 
     CompactedCopy(PartitionLog log, List<Segment> originals, RewritePlan.Group plan) {
+        this(log, originals, originals.get(0).baseOffset(), plan.bytesBefore(), plan.keptBytes());
+    }
+
+    CompactedCopy(
+            PartitionLog log,
+            List<Segment> originals,
+            long baseOffset,
+            long bytesBefore,
+            long keptBytes) {
         this.context = log.context();
-        this.room = log.environment().reserve().room(plan.keptBytes() <= plan.bytesBefore() / 2);
+        this.room = log.environment().reserve().room(keptBytes <= bytesBefore / 2);
         this.originals = originals;
-        this.plan = plan;
-        this.path = CompactionSwap.newFile(context, originals.get(0).baseOffset());
-        this.draft = new SegmentDraft(context, originals.get(0).baseOffset());
+        this.baseOffset = baseOffset;
+        this.keptBytes = keptBytes;
+        this.path = CompactionSwap.newFile(context, baseOffset);
+        this.draft = new SegmentDraft(context, baseOffset);
         this.rewriter =
                 new EntryRewriter(
                         context.partition().topicId(),
                         context.partition().partition(),
                         LogConfig.MAX_DECOMPRESSED_BYTES);
-        this.unwritten = ByteBuffer.allocate((int) Math.min(WRITE_BYTES, plan.bytesBefore()));
+        this.unwritten = ByteBuffer.allocate((int) Math.min(WRITE_BYTES, bytesBefore));
     }
 
     long bytesWritten() {
@@ -68,7 +79,7 @@ final class CompactedCopy {
      * @throws DiskFullException as soon as the rest of the file would not fit
      */
     CompactionSwap write(CompactionReader reader, CompactionFilter filter) throws IOException {
-        room.require(plan.keptBytes());
+        room.require(keptBytes);
         long endOffset = originals.get(originals.size() - 1).endOffset();
         try (LogFile file = context.files().open(path, OpenMode.CREATE)) {
             file.truncate(0);
@@ -93,6 +104,29 @@ final class CompactedCopy {
                 context, originals.stream().map(Segment::baseOffset).toList(), draft);
     }
 
+    /**
+     * Works like {@link #write}, but copies the entries of one segment unchanged, from the copy's
+     * base offset on.
+     */
+    CompactionSwap writeRest(CompactionReader reader) throws IOException {
+        room.require(keptBytes);
+        Segment original = originals.get(0);
+        try (LogFile file = context.files().open(path, OpenMode.CREATE)) {
+            file.truncate(0);
+            reader.forEachEntry(
+                    original,
+                    (entry, at) -> {
+                        if (RecordBatchLayout.endOffset(entry, at) > baseOffset) {
+                            append(file, entry.slice(at, RecordBatchLayout.entryBytes(entry, at)));
+                        }
+                        return true;
+                    });
+            writeBytes(file, unwritten.flip());
+            file.force();
+        }
+        return new CompactionSwap(context, List.of(baseOffset, original.baseOffset()), draft);
+    }
+
     private ByteBuffer rewrite(ByteBuffer entry, int at, RecordFilter records) {
         return rewriter.rewrite(entry, at, records, /* keepEmpty= */ true).orElseThrow().slice();
     }
@@ -113,7 +147,7 @@ final class CompactedCopy {
     private void writeBytes(LogFile file, ByteBuffer bytes) throws IOException {
         long position = bytesWritten;
         int count = bytes.remaining();
-        room.require(Math.max(count, plan.keptBytes() - position));
+        room.require(Math.max(count, keptBytes - position));
         file.write(position, bytes);
         bytesWritten += count;
         if (bytesWritten / FORCE_BYTES > position / FORCE_BYTES) {
@@ -124,7 +158,7 @@ final class CompactedCopy {
     /** Deletes the file if it has not become a segment. After a failure, the next opening does. */
     void deleteLeftover() {
         try {
-            CompactionSwap.deleteUnannounced(context, originals.get(0).baseOffset());
+            CompactionSwap.deleteUnannounced(context, baseOffset);
         } catch (LogFailedException e) {
             // The log is closed, and its directory may belong to another one.
         } catch (IOException e) {

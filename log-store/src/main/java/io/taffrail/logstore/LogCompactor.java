@@ -103,6 +103,22 @@ public final class LogCompactor {
     }
 
     /**
+     * Frees the space of the records below the log start, if they take at least 1 MiB and half of
+     * their segment. Copies the rest of that segment, whatever the log's cleanup policy is. Returns
+     * false if that must be tried again later, for example after an open transaction.
+     *
+     * @throws io.taffrail.logstore.files.DiskFullException if the disk has no room for the copy
+     */
+    public boolean freeTrimmedSpace() throws IOException {
+        return new TrimmedSegment(log, newReader()).shrink();
+    }
+
+    private CompactionReader newReader() {
+        return new CompactionReader(
+                log, () -> progressNanos = log.environment().clock().nanoTime());
+    }
+
+    /**
      * Lets all tombstones age anew. Call this when the partition has got a replica, because that
      * may have brought an old log whose deleted values readers can see.
      */
@@ -124,9 +140,7 @@ public final class LogCompactor {
 
     /** State of the run in progress. */
     private final class Run {
-        private final CompactionReader reader =
-                new CompactionReader(
-                        log, () -> progressNanos = log.environment().clock().nanoTime());
+        private final CompactionReader reader = newReader();
         private final Duration retention = log.config().deleteRetention();
         private final long formerEndOffset = log.compactedEndOffset();
         private final LongSupplier nowMs;

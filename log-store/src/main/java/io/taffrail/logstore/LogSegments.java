@@ -213,12 +213,22 @@ final class LogSegments {
         for (Segment segment : dropped) {
             segment.retire();
             segment.delete();
+        }
+        forget(dropped);
+    }
+
+    /**
+     * Releases segments that were deleted from the beginning of the log, and deletes their
+     * snapshots.
+     */
+    private void forget(List<Segment> dropped) throws IOException {
+        for (Segment segment : dropped) {
             if (unforced.remove(segment)) {
                 segment.release(); // an open file keeps its space
             }
         }
         try {
-            deleteSnapshots(kept.get(0).baseOffset());
+            deleteSnapshots(current.get(0).baseOffset());
         } catch (TooManyOpenFilesException e) {
             // The next call deletes them.
         }
@@ -377,6 +387,8 @@ final class LogSegments {
         }
         Segment replacement;
         try (Directory directory = context.files().openDirectory(context.directory())) {
+            // Recovery takes a note without the new file for a finished rename.
+            directory.sync();
             swap.announce();
             originals.forEach(Segment::retire);
             replacement = swap.carryOut(directory);
@@ -386,6 +398,27 @@ final class LogSegments {
         replaced.add(first, replacement);
         current = List.copyOf(replaced);
         return Optional.of(replacement);
+    }
+
+    /**
+     * Replaces the first segment with a copy of its last entries. Does nothing if it has left the
+     * log.
+     *
+     * @param producers state at the base offset of the copy
+     */
+    void replaceFirst(Segment first, CompactionSwap swap, ProducerStates producers)
+            throws IOException {
+        if (current.get(0) != first) {
+            return;
+        }
+        long baseOffset = swap.baseOffsets().get(0);
+        if (!context.files().exists(snapshot(baseOffset).path())) {
+            snapshot(baseOffset).write(producers);
+        }
+        forceSnapshot(baseOffset);
+        if (replace(List.of(first), swap).isPresent()) {
+            forget(List.of(first));
+        }
     }
 
     /**

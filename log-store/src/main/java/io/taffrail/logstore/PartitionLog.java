@@ -4,6 +4,7 @@ package io.taffrail.logstore;
 import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.logstore.epoch.LeaderEpochs;
+import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -178,7 +179,14 @@ public final class PartitionLog implements AutoCloseable {
                         tail);
         this.compactable =
                 new CompactableLog(
-                        this, guard, changes, segments, writer, claims, durability.rounds());
+                        this,
+                        guard,
+                        changes,
+                        segments,
+                        writer,
+                        claims,
+                        epochs,
+                        durability.rounds());
     }
 
     // State
@@ -1014,7 +1022,13 @@ public final class PartitionLog implements AutoCloseable {
                     false,
                     () -> {
                         clearReportedSuspicion();
-                        durability.close(writer.producers());
+                        try {
+                            durability.close(writer.producers());
+                        } catch (DiskFullException e) {
+                            guard.close(); // a full disk must not count as failed (P10)
+                            throw new LogFailedException(
+                                    "the disk is too full to close " + directory(), e);
+                        }
                         guard.close();
                         fence.restrictTo(FencedFiles.Access.READ);
                         writer.producers().discard();

@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the logs of a broker, one at a time because each pass needs much memory. It has a thread
- * of its own, so that no other maintenance waits for it. Any thread may read its figures.
+ * Compacts the logs of a broker, one at a time because each pass needs much memory. Also frees what
+ * a trim has deleted inside a segment. It has a thread of its own, so that no other maintenance
+ * waits for it. Any thread may read its figures.
  */
 public final class ReplicaCompaction implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaCompaction.class);
@@ -82,7 +83,7 @@ public final class ReplicaCompaction implements AutoCloseable {
     public List<Failure> failures() {
         Stream<Failure> known =
                 failed.entrySet().stream()
-                        .filter(each -> isCompacted(each.getKey()))
+                        .filter(each -> !each.getKey().isClosed())
                         .map(each -> each.getValue().failure);
         return Stream.concat(stalled().stream(), known)
                 .sorted(Comparator.comparing(each -> each.partition.toString()))
@@ -120,13 +121,13 @@ public final class ReplicaCompaction implements AutoCloseable {
     }
 
     private void compactDue() {
-        failed.keySet().removeIf(log -> !isCompacted(log));
+        failed.keySet().removeIf(PartitionLog::isClosed);
         queue.advanceTo(clock.wallMs());
         queue.pass(replica -> replica.log().map(log -> visit(replica, log)).orElse(WHEN_WOKEN));
     }
 
     private long visit(LocalReplica replica, PartitionLog log) {
-        if (closed || !isCompacted(log)) {
+        if (closed || log.isClosed()) {
             return WHEN_WOKEN;
         }
         long startNanos = clock.nanoTime();
@@ -135,8 +136,9 @@ public final class ReplicaCompaction implements AutoCloseable {
                 || (last != null && startNanos - last.retryAtNanos < 0)) {
             return AGAIN;
         }
+        boolean isFreed;
         try {
-            compact(replica, log);
+            isFreed = work(replica, log);
         } catch (IOException | RuntimeException | Error e) {
             long nowNanos = clock.nanoTime();
             noteFailure(log, e, nowNanos + PAUSE_FACTOR * (nowNanos - startNanos));
@@ -145,28 +147,44 @@ public final class ReplicaCompaction implements AutoCloseable {
         if (failed.remove(log) != null) {
             LOG.info("{}: compaction works again", log.partition());
         }
+        if (!isFreed) {
+            return AGAIN;
+        }
+        if (!isCompacted(log)) {
+            return WHEN_WOKEN;
+        }
         return log.compactionNeed().mayComeEarly() ? AGAIN : log.compactionNeed().idleUntilMs();
     }
 
-    private void compact(LocalReplica replica, PartitionLog log) throws IOException {
+    /** Returns false if trimmed records must wait for a later visit. */
+    private boolean work(LocalReplica replica, PartitionLog log) throws IOException {
         LogCompactor compactor = new LogCompactor(log, MEMORY_BYTES);
-        if (replica.takeGainedReplica()) {
-            compactor.restartTombstoneAges();
-        }
         running = Optional.of(new Running(log.partition(), compactor));
         try {
-            LogCompactor.Result result =
-                    compactor.run(
-                            retentionClock,
-                            () -> replica.hasGainedReplica() ? 0 : tombstoneEnd(replica, log));
-            bytesRead.addAndGet(result.bytesRead());
-            bytesWritten.addAndGet(result.bytesWritten());
+            if (isCompacted(log)) {
+                compact(replica, compactor, log);
+            }
+            // A tier uploads whole segments, and its local retention frees them.
+            return replica.tier().isPresent() || compactor.freeTrimmedSpace();
         } catch (DamagedEntryException e) {
             log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
             throw e;
         } finally {
             running = Optional.empty();
         }
+    }
+
+    private void compact(LocalReplica replica, LogCompactor compactor, PartitionLog log)
+            throws IOException {
+        if (replica.takeGainedReplica()) {
+            compactor.restartTombstoneAges();
+        }
+        LogCompactor.Result result =
+                compactor.run(
+                        retentionClock,
+                        () -> replica.hasGainedReplica() ? 0 : tombstoneEnd(replica, log));
+        bytesRead.addAndGet(result.bytesRead());
+        bytesWritten.addAndGet(result.bytesWritten());
     }
 
     private void noteFailure(PartitionLog log, Throwable cause, long retryAtNanos) {

@@ -205,6 +205,29 @@ class ReplicaUpkeepTest {
     }
 
     @Test
+    void aTrimInsideASegmentFreesItsSpaceOrSaysWhatWould() throws IOException {
+        lead(Map.of());
+        for (int i = 0; i < 4; i++) {
+            append("x".repeat(500_000));
+        }
+        becomeIdle();
+        long totalBytes = disk.totalBytes(directory.path());
+        disk.setCapacityBytes(totalBytes - disk.usableBytes(directory.path()) + 100_000);
+
+        log().advanceLogStart(3);
+        pass(31);
+        assertThat(compaction.failures())
+                .singleElement()
+                .asString()
+                .contains("more free bytes", "A trim before offset 4");
+
+        disk.setCapacityBytes(totalBytes);
+        becomeIdle();
+        assertThat(compaction.failures()).isEmpty();
+        assertThat(log().sizeBytes()).isBetween(500_000L, 501_000L);
+    }
+
+    @Test
     void aQuietLogRestsWithAllItsClaimsOnDisk() throws IOException {
         lead(Map.of("flush", "os"));
         append("a");

@@ -35,9 +35,12 @@ import picocli.CommandLine.Spec;
             "Delete the records of a topic before an offset or a time.",
             "Partitions that already start later are not changed. The command shows the new start"
                     + " offset of each partition.",
-            "Disk space is freed in whole segments: one that keeps a record keeps its size."
+            TrimCommand.SPACE
         })
 final class TrimCommand implements Callable<Integer> {
+    static final String SPACE =
+            "Whole segments are freed at once. A segment that keeps records shrinks within compaction.interval.ms if at least half of it and 1 MiB are deleted, unless the topic is tiered. Otherwise trim further to free it.";
+
     private final Streams streams;
     private final Connection connection;
 
@@ -85,6 +88,9 @@ final class TrimCommand implements Callable<Integer> {
             show(
                     TaffrailClient.await(
                             admin.topics().deleteRecords(before.find(admin, named(admin)))));
+        }
+        if (!output.json() && (before.offset().isPresent() || before.timestampMs().isPresent())) {
+            streams.err().println(SPACE);
         }
         return ExitCode.OK;
     }

@@ -147,6 +147,15 @@ class DiskSpaceTest {
                 .containsExactly(0L, 5L, 10L);
     }
 
+    @Test
+    void aLogThatCannotBeClosedOnAFullDiskSaysSoAndLosesNothing() throws IOException {
+        leaveFree(0);
+        assertThatThrownBy(log::close).hasMessageContaining("too full to close");
+
+        leaveFree(VALUE_BYTES);
+        assertThat(open("log").logEndOffset()).isEqualTo(RECORDS);
+    }
+
     private PartitionLog copy() throws IOException {
         PartitionLog copy = open("copy");
         for (long offset = 0; offset < log.logEndOffset(); offset++) {

@@ -17,7 +17,8 @@ import java.util.Optional;
  * Replacement of several neighbouring segments by one rewritten segment. A crash leaves either the
  * originals or the new one.
  *
- * @param baseOffsets base offsets of the originals, in order; the new segment gets the first one
+ * @param baseOffsets base offset of the new segment, then those of the originals that have another
+ *     one
  * @param draft the new segment
  */
 public record CompactionSwap(SegmentContext context, List<Long> baseOffsets, SegmentDraft draft) {
