@@ -68,6 +68,40 @@ public final class AssignmentHealth {
         return Optional.of(describe(stalled, "whose reassignment cannot end", advice, image));
     }
 
+    /**
+     * Returns a notice if the throttle of moves also slows replicas that are not part of a move.
+     */
+    static Optional<HealthProblem> throttledRepairs(MetadataImage image) {
+        long limit = image.moveThrottleInEffect().orElse(0);
+        if (limit == 0) {
+            return Optional.empty();
+        }
+        List<PartitionEntry> slowed =
+                topics(image)
+                        .flatMap(topic -> topic.partitions().stream())
+                        .filter(each -> isCatchingUp(each, image))
+                        .toList();
+        String advice =
+                "while partitions move, each broker receives at most %d bytes per second for all its replicas that are not in sync. Raise the limit with 'taffrail cluster reassign --throttle BYTES'"
+                        .formatted(limit);
+        return slowed.isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        describe(
+                                slowed,
+                                "catching up under the throttle of a reassignment",
+                                advice,
+                                image));
+    }
+
+    private static boolean isCatchingUp(PartitionEntry partition, MetadataImage image) {
+        return partition.leader().isPresent()
+                && partition.replicas().stream()
+                        .filter(partition::isOutOfSync)
+                        .flatMap(replica -> image.broker(replica.brokerId()).stream())
+                        .anyMatch(broker -> !broker.fenced() && !broker.readOnly());
+    }
+
     private static Stream<TopicImage> topics(MetadataImage image) {
         return image.topicIdsByName().values().stream().map(id -> image.topic(id).orElseThrow());
     }

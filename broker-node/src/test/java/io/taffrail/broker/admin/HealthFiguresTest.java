@@ -12,6 +12,7 @@ import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
 import io.taffrail.controller.decide.Ledger;
 import io.taffrail.model.cluster.MetadataChange.BrokerChanged;
+import io.taffrail.model.cluster.MetadataChange.MoveThrottleChanged;
 import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -25,6 +26,8 @@ import org.junit.jupiter.api.Test;
 
 class HealthFiguresTest {
     private static final String TOPIC = "orders";
+    private static final MoveThrottleChanged THROTTLE =
+            new MoveThrottleChanged(OptionalLong.of(100_000));
 
     /** Returns the image after the controllers accepted a move of the only partition. */
     private static MetadataImage moved(MetadataImage image, Integer... target) {
@@ -53,6 +56,7 @@ class HealthFiguresTest {
         assertThat(health.getReassigningPartitionCount()).isEqualTo(1);
         assertThat(health.getUnderReplicatedPartitionCount()).isZero();
         assertThat(HealthFigures.outOfSync(moving)).isEmpty();
+        assertThat(AssignmentHealth.throttledRepairs(moving.apply(THROTTLE))).isEmpty();
     }
 
     @Test
@@ -85,6 +89,13 @@ class HealthFiguresTest {
 
         assertThat(HealthFigures.of(moving).getUnderReplicatedPartitionCount()).isEqualTo(1);
         assertThat(HealthFigures.outOfSync(moving)).containsOnlyKeys(3);
+        assertThat(AssignmentHealth.throttledRepairs(moving)).isEmpty();
+        assertThat(AssignmentHealth.throttledRepairs(image.apply(THROTTLE))).isEmpty();
+        assertThat(
+                        AssignmentHealth.throttledRepairs(moving.apply(THROTTLE))
+                                .orElseThrow()
+                                .getAdvice())
+                .contains("100000 bytes per second", "--throttle");
     }
 
     @Test

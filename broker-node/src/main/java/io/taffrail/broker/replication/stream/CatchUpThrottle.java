@@ -7,6 +7,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Shared speed limit for all replicas of this broker that catch up. It is a token bucket of bytes,
  * from which leaders get credit. The limit can change at any time. Thread-safe.
+ *
+ * <p>A stream that finds too few bytes reserves its grant, and collects it when the bucket has
+ * earned it. So streams are served in order. Otherwise the one whose timer fires first would take
+ * every grant.
  */
 public final class CatchUpThrottle {
     /** Value for no limit. */
@@ -14,12 +18,11 @@ public final class CatchUpThrottle {
 
     private static final int BURSTS_PER_SECOND = 4;
 
-    /** Smallest grant. Smaller ones would lead to runs of single entries. */
-    private static final long MIN_GRANT_BYTES = 64 << 10;
-
     private final Clock clock;
     private long bytesPerSecond;
-    private long bytes;
+    private long earnedBytes; // since the start
+    private long reservedBytes; // since the start; the bucket holds the difference
+    private int limitChanges;
     private long filledNanos;
 
     /** Creates a throttle with an empty bucket. */
@@ -39,25 +42,47 @@ public final class CatchUpThrottle {
             throw new IllegalArgumentException(
                     "the limit must be at least 1 byte per second, but is " + limit);
         }
-        bytesPerSecond = limit;
-        bytes = Math.min(bytes, burstBytes());
+        if (limit != bytesPerSecond) {
+            bytesPerSecond = limit;
+            limitChanges++; // cancels the reservations, which a lower limit may need hours to earn
+            earnedBytes =
+                    Math.max(reservedBytes, Math.min(earnedBytes, reservedBytes + burstBytes()));
+        }
+    }
+
+    Share newShare() {
+        return new Share();
     }
 
     /**
-     * Takes up to {@code wantedBytes}, but at most half of the bucket, so that other streams get a
-     * share. Returns 0 if the grant would be too small.
+     * Access of one stream to the bucket. It needs no closing: at most one grant is lost with it.
      */
-    synchronized long take(long wantedBytes) {
-        if (bytesPerSecond == UNLIMITED) {
-            return wantedBytes;
+    final class Share {
+        private long grantBytes; // 0 without a reservation
+        private long dueAtEarnedBytes;
+        private int seenLimitChanges;
+
+        /**
+         * Takes up to {@code wantedBytes}, but at most half of a full bucket. Returns 0 if the
+         * stream must ask again later.
+         */
+        long take(long wantedBytes) {
+            synchronized (CatchUpThrottle.this) {
+                if (bytesPerSecond == UNLIMITED) {
+                    return wantedBytes;
+                }
+                fill();
+                if (grantBytes == 0 || seenLimitChanges != limitChanges) {
+                    grantBytes = Math.min(wantedBytes, (burstBytes() + 1) / 2);
+                    reservedBytes += grantBytes;
+                    dueAtEarnedBytes = reservedBytes;
+                    seenLimitChanges = limitChanges;
+                }
+                long taken = earnedBytes < dueAtEarnedBytes ? 0 : Math.min(wantedBytes, grantBytes);
+                grantBytes -= taken;
+                return taken;
+            }
         }
-        fill();
-        long taken = Math.min(wantedBytes, (bytes + 1) / 2);
-        if (taken < Math.min(wantedBytes, Math.min(MIN_GRANT_BYTES, (burstBytes() + 1) / 2))) {
-            return 0;
-        }
-        bytes -= taken;
-        return taken;
     }
 
     private void fill() {
@@ -65,7 +90,7 @@ public final class CatchUpThrottle {
         double seconds = (now - filledNanos) / (double) TimeUnit.SECONDS.toNanos(1);
         double added = Math.min(seconds * (double) bytesPerSecond, (double) burstBytes());
         if (added >= 1) {
-            bytes = Math.min(bytes + (long) added, burstBytes());
+            earnedBytes = Math.min(earnedBytes + (long) added, reservedBytes + burstBytes());
             filledNanos = now;
         }
     }

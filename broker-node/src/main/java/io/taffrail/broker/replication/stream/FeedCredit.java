@@ -33,13 +33,18 @@ final class FeedCredit {
     /**
      * Takes credit for one run of the slot: a part of what each waiting slot could get, so that
      * none takes everything. If there is none, returns 0, and the slot gets a turn when there is.
+     *
+     * @param queuedSlots number of slots that wait outside of the pump
      */
-    int takeShare(SlotPump.Slot slot) {
+    int takeShare(SlotPump.Slot slot, int queuedSlots) {
         if (bytes <= 0) {
             waiting.add(slot);
             return 0;
         }
-        long fair = Math.max(MIN_SHARE_BYTES, bytes / PARTS / (pump.waitingSlots() + 1));
+        long fair =
+                Math.max(
+                        MIN_SHARE_BYTES,
+                        bytes / PARTS / Math.max(pump.waitingSlots() + 1, queuedSlots));
         int share = (int) Math.min(MAX_RUN_BYTES, Math.min(fair, bytes));
         bytes -= share;
         return share;

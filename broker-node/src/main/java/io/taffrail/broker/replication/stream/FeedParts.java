@@ -12,4 +12,5 @@ record FeedParts(
         ServerStream<ReplicateRequest, StreamResponse> stream,
         SlotPump pump,
         FeedCredit credit,
+        CatchUpOrder order,
         FeedMarks marks) {}

@@ -52,6 +52,7 @@ final class FeedSlot implements SlotPump.Slot {
     private final FollowerOpen followerOpen;
     private final ByteBudget.Share held;
     private final boolean checksDigests;
+    private final Optional<CatchUpOrder.Member> order; // empty for an in-sync follower
     private final ReadSize size = new ReadSize();
     private final AtomicBoolean woken = new AtomicBoolean();
 
@@ -88,6 +89,10 @@ final class FeedSlot implements SlotPump.Slot {
         this.followerOpen = SubscriptionTranslator.toModel(follower, open);
         this.checksDigests = follower.getChecksDigests();
         this.held = feed.services().held().share();
+        this.order =
+                follower.getTrafficClass() == Traffic.CATCH_UP.toProto()
+                        ? Optional.of(feed.order().newMember(() -> feed.pump().enqueue(this)))
+                        : Optional.empty();
     }
 
     int number() {
@@ -246,7 +251,8 @@ final class FeedSlot implements SlotPump.Slot {
         if (nextOffset >= source.logEndOffset()) {
             atTail = true;
             atTailNanos = nanoTime();
-        } else if (!reading) {
+            order.ifPresent(CatchUpOrder.Member::leave);
+        } else if (!reading && order.map(CatchUpOrder.Member::requestTurn).orElse(true)) {
             read();
         }
         // A run that is being read carries the marks.
@@ -264,7 +270,10 @@ final class FeedSlot implements SlotPump.Slot {
         if (recent.isEmpty() && !feed.pump().mayRead(this, inMemory)) {
             return;
         }
-        int share = feed.credit().takeShare(this);
+        int share = feed.credit().takeShare(this, feed.order().waitingSlots());
+        if (share > 0 || recent.isPresent()) {
+            order.ifPresent(CatchUpOrder.Member::beginRun);
+        }
         if (recent.isPresent()) {
             if (new Finished(share, recent.get()).deliver()) {
                 feed.pump().enqueue(this);
@@ -329,12 +338,16 @@ final class FeedSlot implements SlotPump.Slot {
         if (outcome instanceof Outcome.Run run) {
             feed.credit().settle(share, run.entries().readableBytes());
             size.found(run.entries().readableBytes());
+            if (order.isPresent()) {
+                order.get().endRun(run.entries().readableBytes());
+            }
             send(run);
             return true;
         }
         feed.credit().settle(share, 0);
         if (outcome instanceof Outcome.AboveLimit above) {
             size.found(above.bytes());
+            order.ifPresent(member -> member.endRun(0));
             return true;
         }
         if (outcome instanceof Outcome.Failed failed) {
@@ -401,6 +414,7 @@ final class FeedSlot implements SlotPump.Slot {
         listening.close();
         feed.pump().forget(this);
         feed.credit().forget(this);
+        order.ifPresent(CatchUpOrder.Member::leave);
         feed.marks().forget(this);
     }
 

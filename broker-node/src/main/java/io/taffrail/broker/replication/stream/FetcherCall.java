@@ -51,7 +51,7 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     private FetcherCall(ReplicaFetcher fetcher, ClientCall<ReplicateRequest, ReplicaPush> call) {
         this.fetcher = fetcher;
         this.call = call;
-        CatchUpThrottle throttle = fetcher.environment().throttle();
+        CatchUpThrottle.Share throttle = fetcher.environment().throttle().newShare();
         Traffic traffic = fetcher.traffic();
         this.credit =
                 new CreditWindow(

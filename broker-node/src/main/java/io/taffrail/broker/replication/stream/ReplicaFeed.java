@@ -62,7 +62,13 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
         this.stream = stream;
         this.pump = new SlotPump(stream, services.environment().readers(), services.held().share());
         this.parts =
-                new FeedParts(services, stream, pump, new FeedCredit(pump), new FeedMarks(pump));
+                new FeedParts(
+                        services,
+                        stream,
+                        pump,
+                        new FeedCredit(pump),
+                        new CatchUpOrder(),
+                        new FeedMarks(pump));
     }
 
     /** Starts to serve a call. */

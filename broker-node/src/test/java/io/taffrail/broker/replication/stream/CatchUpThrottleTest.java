@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.testsupport.SimulatedClock;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class CatchUpThrottleTest {
@@ -15,10 +16,11 @@ class CatchUpThrottleTest {
 
     /** Returns the bytes that a stream gets in {@code seconds} if it always asks for more. */
     private long taken(CatchUpThrottle throttle, int seconds) {
+        CatchUpThrottle.Share share = throttle.newShare();
         long taken = 0;
         for (int i = 0; i < seconds * 10; i++) {
             clock.advance(Duration.ofMillis(100));
-            taken += throttle.take(8 * MIB);
+            taken += share.take(8 * MIB);
         }
         return taken;
     }
@@ -36,7 +38,7 @@ class CatchUpThrottleTest {
         throttle.setBytesPerSecond(10 * MIB);
         assertThat(taken(throttle, 10)).isGreaterThan(90 * MIB);
         throttle.setBytesPerSecond(CatchUpThrottle.UNLIMITED);
-        assertThat(throttle.take(1L << 40)).isEqualTo(1L << 40);
+        assertThat(throttle.newShare().take(1L << 40)).isEqualTo(1L << 40);
         throttle.setBytesPerSecond(MIB);
         assertThat(taken(throttle, 10)).isLessThanOrEqualTo(11 * MIB);
     }
@@ -45,16 +47,18 @@ class CatchUpThrottleTest {
     void letsNothingPileUpWhileNobodyAsks() {
         CatchUpThrottle throttle = new CatchUpThrottle(clock, 4 * MIB);
         clock.advance(Duration.ofHours(1));
-        assertThat(throttle.take(100 * MIB) + throttle.take(100 * MIB)).isLessThanOrEqualTo(MIB);
+        CatchUpThrottle.Share share = throttle.newShare();
+        assertThat(share.take(100 * MIB) + share.take(100 * MIB) + share.take(100 * MIB))
+                .isLessThanOrEqualTo(MIB);
     }
 
     @Test
     void leavesSomethingForOthersWhoAsk() {
         CatchUpThrottle throttle = new CatchUpThrottle(clock, 40 * MIB);
         clock.advance(Duration.ofSeconds(1));
-        long first = throttle.take(100 * MIB);
-        long second = throttle.take(100 * MIB);
-        assertThat(second).isBetween(first / 2 - 1, first / 2 + 1);
+        long first = throttle.newShare().take(100 * MIB);
+        long second = throttle.newShare().take(100 * MIB);
+        assertThat(second).isPositive().isEqualTo(first);
     }
 
     @Test
@@ -67,5 +71,30 @@ class CatchUpThrottleTest {
     void refusesALimitOfNothing() {
         assertThatThrownBy(() -> new CatchUpThrottle(clock, 0))
                 .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    void streamsThatAlwaysAskInTheSameOrderGetEqualPartsOfALowLimit() {
+        CatchUpThrottle throttle = new CatchUpThrottle(clock, 100_000);
+        var shares = List.of(throttle.newShare(), throttle.newShare(), throttle.newShare());
+        long[] taken = new long[shares.size()];
+        for (int tick = 0; tick < 300; tick++) {
+            clock.advance(Duration.ofMillis(100));
+            throttle.setBytesPerSecond(100_000); // as each change of the metadata does
+            for (int i = 0; i < taken.length; i++) {
+                taken[i] += shares.get(i).take(8 * MIB);
+            }
+        }
+        assertThat(taken).containsOnly(1_000_000);
+    }
+
+    @Test
+    void aLowerLimitCancelsALargeReservation() {
+        CatchUpThrottle throttle = new CatchUpThrottle(clock, 100 * MIB);
+        CatchUpThrottle.Share share = throttle.newShare();
+        assertThat(share.take(8 * MIB)).isZero();
+        throttle.setBytesPerSecond(1_000);
+        clock.advance(Duration.ofSeconds(1));
+        assertThat(share.take(8 * MIB)).isBetween(1L, 1_000L);
     }
 }

@@ -124,6 +124,42 @@ class ReplicaFeedTest {
         }
     }
 
+    @Test
+    void aPartitionWithSmallEntriesCatchesUpBesideOneWithLargeEntries() {
+        LogSource large = fixture.lead(partition(0));
+        LogSource small = fixture.lead(partition(1));
+        IntStream.range(0, 5).forEach(i -> large.append(100_000, i));
+        IntStream.range(0, 50).forEach(i -> small.append(1_000, i));
+        RawFollower follower =
+                RawFollower.connect(
+                        fixture.channel(),
+                        RawFollower.stream().setTrafficClass(Traffic.CATCH_UP.toProto()).build(),
+                        0);
+        follower.open(0, 1, partition(0), 0);
+        follower.open(1, 1, partition(1), 0);
+        await("both are open", () -> slots(follower.responses()) == 2);
+
+        for (int i = 1; i <= 40; i++) {
+            long granted = i * 5_000L;
+            follower.grant(5_000);
+            await(
+                    "the credit is spent",
+                    () -> sentBytes(follower, large, 0) + sentBytes(follower, small, 1) >= granted);
+        }
+
+        assertThat(sentBytes(follower, small, 1)).isEqualTo(Logs.contents(small.log()).length);
+    }
+
+    /** Returns the bytes that a slot has got of a log whose entries have one size. */
+    private static long sentBytes(RawFollower follower, LogSource source, int slot) {
+        long entries =
+                follower.runs().stream()
+                        .filter(run -> run.getSlot() == slot)
+                        .mapToLong(ReplicateResponse::getBatchesCount)
+                        .sum();
+        return entries * Logs.contents(source.log()).length / source.log().logEndOffset();
+    }
+
     private static long slots(List<ReplicateResponse> responses) {
         return responses.stream()
                 .filter(ReplicateResponse::hasOpened)
