@@ -2,6 +2,7 @@
 package io.taffrail.broker.fetch;
 
 import com.google.rpc.Status;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -73,5 +74,13 @@ final class Failures {
                                         + " its leader. Try another broker, or start the nodes that are down")
                                 .formatted(log.partition()))
                 .with("leader_epoch", log.leaderEpoch());
+    }
+
+    /** Returns whether a leader's error says that its log starts above {@code offset}. */
+    static boolean startsAbove(Status why, long offset) {
+        return StatusTranslator.fromStatus(why)
+                .map(failure -> failure.metadata().get("log_start_offset"))
+                .filter(start -> Long.parseLong(start) > offset)
+                .isPresent();
     }
 }

@@ -89,15 +89,16 @@ public final class FetchSlots implements FetchSlot.Owner {
                 (leader, credit) ->
                         route(
                                 new RoutedFetchSlot(
-                                        number, open, credit, leader, links, parts, this)));
+                                        number, open, credit, leader, links, parts, this),
+                                slot.followsLogStart()));
     }
 
-    private void route(RoutedFetchSlot routed) {
+    private void route(RoutedFetchSlot routed, boolean startMayMove) {
         slots.replace(routed.number(), routed);
         if (halfClosed) {
             routed.onHalfClose();
         }
-        routed.open();
+        routed.open(startMayMove);
     }
 
     /**

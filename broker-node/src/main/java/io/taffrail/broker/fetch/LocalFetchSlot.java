@@ -39,6 +39,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
     private Subscription subscription = () -> {};
     private boolean searching; // for the start offset
     private boolean started;
+    private boolean sentRecords;
     private boolean ended;
     private boolean creditIsFinal;
     private long nextOffset;
@@ -189,7 +190,14 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
             return false;
         }
         if (nextOffset < log.logStartOffset()) {
-            return fail(log.missing(nextOffset));
+            if (!followsLogStart()) {
+                return fail(log.missing(nextOffset));
+            }
+            if (!reading) {
+                nextOffset = log.logStartOffset();
+                progressDue = true;
+                return true;
+            }
         }
         if (reading) {
             changedMeanwhile = true;
@@ -206,6 +214,14 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
     }
 
     // Start offset
+
+    /**
+     * Returns whether the start may still move. It never does at a follower, which gets an offset
+     * (P28).
+     */
+    boolean followsLogStart() {
+        return !sentRecords && terms.start().followsLogStart();
+    }
 
     private boolean start() {
         if (searching) {
@@ -327,7 +343,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
         charge.release();
         if (outcome instanceof ReadOutcome.Failed failed) {
-            return fail(failed.failure());
+            return onReadFailed(failed.failure());
         }
         if (outcome instanceof ReadOutcome.AboveLimit above) {
             reads.found(above.bytes());
@@ -352,10 +368,15 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         return false;
     }
 
+    /** Ends the slot, unless its next step moves the start. Returns whether it continues. */
+    private boolean onReadFailed(LogFailure why) {
+        return (followsLogStart() && nextOffset < log.logStartOffset()) || fail(why);
+    }
+
     private void downloaded(Optional<LogFailure> failure) {
         downloading = false;
-        if (!ended) {
-            failure.ifPresentOrElse(why -> fail(log.ended().orElse(why)), this::ready);
+        if (!ended && (failure.isEmpty() || onReadFailed(log.ended().orElse(failure.get())))) {
+            ready();
         }
     }
 
@@ -365,6 +386,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         reads.cancelHolding();
         long fromOffset = nextOffset;
         nextOffset = content.nextOffset();
+        sentRecords |= content.costRecords() > 0;
         credit.spend(content.costBytes(), content.costRecords());
         FetchResponse message =
                 state(content.message())

@@ -575,6 +575,13 @@ final class LocalLog implements ReadableLog {
                 throw failure(damaged);
             }
             if (!(result instanceof LogSlice slice)) {
+                if (from < logStartOffset() || remoteAt(from).isPresent()) {
+                    from =
+                            Math.max(
+                                    from,
+                                    logStartOffset()); // retention or a trim has just passed it
+                    continue;
+                }
                 throw new IOException("the log was truncated there");
             }
             try (slice) {

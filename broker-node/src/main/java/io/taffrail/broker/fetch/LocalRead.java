@@ -172,14 +172,12 @@ final class LocalRead {
 
     private void take(ReadOutcome outcome) {
         if (outcome instanceof ReadOutcome.Failed failed && response.getRecordsCount() == 0) {
-            if (hasEarliestMoved()) {
-                startAt(Start.earliest(log));
-            } else {
-                fail(failed.failure());
-            }
+            onFirstReadFailed(failed.failure());
         } else if (outcome instanceof ReadOutcome.Downloading download
                 && response.getRecordsCount() == 0) {
-            whenDone(download.over(), failure -> failure.ifPresentOrElse(this::fail, this::gather));
+            whenDone(
+                    download.over(),
+                    failure -> failure.ifPresentOrElse(this::onFirstReadFailed, this::gather));
         } else if (outcome instanceof ReadOutcome.Gap gap) {
             nextOffset = gap.nextOffset();
             gather();
@@ -190,11 +188,14 @@ final class LocalRead {
         }
     }
 
-    /** Returns whether retention or a trim has deleted the earliest offset since it was found. */
-    private boolean hasEarliestMoved() {
-        return bounds.start() instanceof StartPoint.Earliest
+    private void onFirstReadFailed(LogFailure failure) {
+        if (bounds.start().followsLogStart()
                 && leaderState.isEmpty() // only the leader decides the start (P28)
-                && nextOffset < log.logStartOffset();
+                && nextOffset < log.logStartOffset()) {
+            startAt(Start.earliest(log));
+        } else {
+            fail(failure);
+        }
     }
 
     private void gathered() {

@@ -55,6 +55,9 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
      */
     private static final Duration AT_NEIGHBOUR = Duration.ofSeconds(1);
 
+    private static final StartPosition EARLIEST =
+            StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build();
+
     /** Receiver of the one answer. */
     interface Receiver {
         boolean isCancelled();
@@ -91,7 +94,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
         this.trace = trace;
         this.start =
                 bounds.asked().getStart().getAtCase() == StartPosition.AtCase.AT_NOT_SET
-                        ? StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build()
+                        ? EARLIEST
                         : bounds.asked().getStart();
         this.beganNanos = services.environment().clock().nanoTime();
         ClientMemory.Holding connection = ClientMemory.OF_CALL.get().get();
@@ -254,7 +257,19 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
                 TIME_TO_ANSWER,
                 there.leaderAddress(),
                 this::passOn,
-                this::fail);
+                why -> onLeaderError(why, there));
+    }
+
+    /** Asks again if the log start has passed an offset that a broker has found for the client. */
+    private void onLeaderError(Status why, Elsewhere there) {
+        if (bounds.start().followsLogStart()
+                && start.hasPosition()
+                && Failures.startsAbove(why, start.getPosition().getOffset())) {
+            start = EARLIEST;
+            readAtLeader(there);
+        } else {
+            fail(why);
+        }
     }
 
     private void readAt(Neighbour broker, Elsewhere there) {

@@ -4,6 +4,7 @@ package io.taffrail.broker.fetch;
 import com.google.rpc.Code;
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
@@ -59,6 +60,7 @@ final class RoutedFetchSlot implements FetchSlot {
     private Optional<SlotSource> lastOwn = Optional.empty();
     private int returns; // from a follower, each soon after the one before
     private long returnedNanos;
+    private boolean followsLogStart; // until the first record
     private boolean creditIsFinal;
     private boolean ended;
 
@@ -84,7 +86,9 @@ final class RoutedFetchSlot implements FetchSlot {
         return number;
     }
 
-    void open() {
+    /** Opens the slot, for a start that {@linkplain StartPoint#followsLogStart may move} or not. */
+    void open(boolean startMayMove) {
+        followsLogStart = startMayMove;
         leadership =
                 parts.services()
                         .environment()
@@ -233,6 +237,7 @@ final class RoutedFetchSlot implements FetchSlot {
         FetchResponse header = corrected((FetchResponse) response.header());
         credit.spend(header.getCostBytes(), header.getCostRecords());
         sourceCredit.spend(header.getCostBytes(), header.getCostRecords());
+        followsLogStart &= header.getCostRecords() == 0;
         if (route instanceof AtOwn) {
             parts.services().observer().servedByFollower(header.getCostBytes());
         }
@@ -250,6 +255,12 @@ final class RoutedFetchSlot implements FetchSlot {
     private void onSourceEnd(FetchResponse last) {
         if (last.getClosed().getCode() != Code.OK_VALUE && isAtFollower()) {
             returnToLeader();
+        } else if (followsLogStart
+                && route instanceof AtLeader
+                && Failures.startsAbove(last.getClosed(), reported.next().getOffset())) {
+            FetchOpen.Builder request = leaveSource();
+            request.getStartBuilder().setAnchor(Anchor.ANCHOR_EARLIEST);
+            route = new AtLeader(openAtLeader(request));
         } else if (last.hasNext()) {
             finish(corrected(last));
         } else {

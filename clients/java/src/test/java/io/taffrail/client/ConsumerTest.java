@@ -412,6 +412,21 @@ class ConsumerTest {
     }
 
     @Test
+    void aStartAtTheEarliestFollowsTheLogStartUntilTheFirstRecord() {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10, 1);
+        Consumer consumer = client.newConsumer();
+        consumer.assign(P0, StartFrom.earliest());
+        Conditions.await("an open slot", () -> consumer.position(P0).offset().isPresent());
+
+        cluster.partition("t", 0).deleteBefore(5);
+        cluster.moveLeader("t", 0, 1);
+
+        Conditions.await("a new position", () -> consumer.position(P0).offset().orElse(-1) == 5);
+        assertThat(read(consumer, 5)).isEqualTo(values(5, 10));
+    }
+
+    @Test
     void goesToTheLogStartIfItMay() {
         cluster.createTopic("t", 1);
         store(P0, 0, 10, 1);

@@ -518,6 +518,10 @@ final class FetchSession implements FetchStream.Listener {
 
     /** Returns where to continue according to the settings if the position is not in the log. */
     private Optional<StartFrom> elsewhere(PartitionReader reader, Failure failure) {
+        if (failure.is(LogError.OFFSET_OUT_OF_RANGE)
+                && reader.isFoundStartBelow(failure.number("log_start_offset").orElse(0))) {
+            return Optional.of(StartFrom.earliest());
+        }
         if (settings.outOfRange() == OutOfRangePolicy.FAIL) {
             return Optional.empty();
         }

@@ -59,6 +59,7 @@ final class PartitionReader {
     private boolean paused;
     private boolean isBehind;
     private boolean endReached;
+    private boolean followsLogStart;
     private long windowBytes;
     private long owedBytes;
     private long heldBytes; // of the chunks, including that of the decoder
@@ -144,6 +145,10 @@ final class PartitionReader {
     /** Continues at another position. Discards fetched records and the last failure. */
     void seek(StartFrom from) {
         start = Objects.requireNonNull(from, "start");
+        followsLogStart =
+                from instanceof StartFrom.Earliest
+                        || from instanceof StartFrom.AtTimestamp
+                        || (from instanceof StartFrom.LastRecords last && last.count() > 0);
         position =
                 from instanceof StartFrom.AtOffset at
                         ? new Position(OptionalLong.of(at.offset()), at.leaderEpoch())
@@ -200,6 +205,14 @@ final class PartitionReader {
                 && failure == null
                 && endOffset == Long.MAX_VALUE
                 && (start instanceof StartFrom.Latest || start instanceof StartFrom.LastRecords);
+    }
+
+    /**
+     * Returns whether the log now starts above the offset that a broker has found for the start,
+     * and the application has got no record yet.
+     */
+    boolean isFoundStartBelow(long logStartOffset) {
+        return followsLogStart && position.offset().orElse(Long.MAX_VALUE) < logStartOffset;
     }
 
     /** Returns whether a slot must be opened. */
@@ -397,6 +410,7 @@ final class PartitionReader {
      */
     void returned(ChunkDecoder from, List<ConsumerRecord> records) {
         if (!records.isEmpty()) {
+            followsLogStart = false;
             ConsumerRecord last = records.get(records.size() - 1);
             position =
                     new Position(
