@@ -19,6 +19,7 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicSetting;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -164,14 +165,9 @@ final class QueuePuts {
         if (environment.cluster().image().topic(name).isPresent()) {
             return topics.find(name);
         }
+        // The source may have records from before its limit was lowered.
         long batchBytes =
-                Long.parseLong(
-                                environment
-                                        .defaults()
-                                        .effective(
-                                                source.topic().configs(),
-                                                TopicSetting.MAX_MESSAGE_BYTES)
-                                        .strip())
+                Math.max(maxBatchBytes(source.topic().configs()), maxBatchBytes(Map.of()))
                         + DeadLetters.HEADER_BYTES;
         CreateTopicRequest create =
                 CreateTopicRequest.newBuilder()
@@ -194,5 +190,10 @@ final class QueuePuts {
                                                 AdministerResponse.getDefaultInstance())
                                         : CompletableFuture.failedFuture(thrown))
                 .thenCompose(created -> topics.find(name));
+    }
+
+    private long maxBatchBytes(Map<String, String> configs) {
+        return Long.parseLong(
+                environment.defaults().effective(configs, TopicSetting.MAX_MESSAGE_BYTES).strip());
     }
 }

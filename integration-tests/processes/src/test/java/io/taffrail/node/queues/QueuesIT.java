@@ -39,12 +39,14 @@ import io.taffrail.node.Taffrail;
 import io.taffrail.node.load.NodeChannel;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -431,6 +433,17 @@ class QueuesIT {
             assertThat(worker.nextLost()).isEqualTo(held.getId());
             assertThat(done(held).getRefusedCount()).isOne();
             assertThat(text(worker.next())).isEqualTo("old#1");
+        }
+    }
+
+    @Test
+    void aRecordFromBeforeALowerSizeLimitBecomesADeadLetter() throws Exception {
+        send(new BigInteger(80_000, new Random(1)).toString(36)); // 10 KB even if compressed
+        await(client.admin().alterTopicConfig(name, Map.of("max.message.bytes", "1000"), Set.of()));
+        create();
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            assertThat(deadLetters(1)).hasSize(1);
         }
     }
 
