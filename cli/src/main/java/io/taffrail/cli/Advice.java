@@ -4,13 +4,25 @@ package io.taffrail.cli;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.LogError;
 import java.util.Optional;
+import java.util.Set;
 
 /** Advice on what to do after an error of the cluster, in terms of the command line. */
 final class Advice {
-    private Advice() {}
+    /**
+     * Commands whose user wants a missing topic to exist. For the others, its name is a mistake.
+     */
+    private static final Set<String> NEED_TOPIC =
+            Set.of("taffrail produce", "taffrail consume", "taffrail queue create");
+
+    private final String command;
+
+    /** Creates the advice for a command with this qualified name. */
+    Advice(String command) {
+        this.command = command;
+    }
 
     /** Returns the error's message, followed by advice if there is any. */
-    static String sentence(TaffrailException e) {
+    String sentence(TaffrailException e) {
         return e.getMessage() + forReason(e).map(advice -> ". " + advice).orElse("");
     }
 
@@ -18,7 +30,7 @@ final class Advice {
      * Returns advice on the error that made a command with several steps fail, to append to the
      * command's message. Returns an empty text if there is none.
      */
-    static String behind(Throwable cause) {
+    String behind(Throwable cause) {
         for (Throwable at = cause; at != null; at = at.getCause()) {
             if (at instanceof TaffrailException refused && refused.reason().isPresent()) {
                 return forReason(refused).map(advice -> ". " + advice).orElse("");
@@ -27,7 +39,7 @@ final class Advice {
         return "";
     }
 
-    private static Optional<String> forReason(TaffrailException e) {
+    private Optional<String> forReason(TaffrailException e) {
         if (e.reason().isEmpty()) {
             return e.code().equals("UNAVAILABLE")
                     ? Optional.of("Use --bootstrap to connect to other brokers")
@@ -36,12 +48,14 @@ final class Advice {
         return forReason(e.reason().get());
     }
 
-    private static Optional<String> forReason(LogError reason) {
+    private Optional<String> forReason(LogError reason) {
         return switch (reason) {
             case UNKNOWN_TOPIC ->
                     Optional.of(
-                            "List the topics with 'taffrail topic list', or create this one with"
-                                    + " 'taffrail topic create'");
+                            "List the topics with 'taffrail topic list'"
+                                    + (NEED_TOPIC.contains(command)
+                                            ? ", or create this one with 'taffrail topic create'"
+                                            : ""));
             case TOPIC_EXISTS ->
                     Optional.of(
                             "Show it with 'taffrail topic describe', or accept an existing topic"

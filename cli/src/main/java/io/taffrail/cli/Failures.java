@@ -47,7 +47,8 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         if (cause instanceof ReaderGoneException) {
             return ExitCode.OK; // the reader has enough lines, as head has after ten
         }
-        err.println(command.getCommandSpec().qualifiedName() + ": " + sentence(cause));
+        String name = command.getCommandSpec().qualifiedName();
+        err.println(name + ": " + sentence(cause, new Advice(name)));
         if (cause instanceof CommandFailedException failed) {
             failed.lines().stream().skip(1).forEach(err::println);
         }
@@ -76,7 +77,7 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
         return false;
     }
 
-    private static String sentence(Exception e) {
+    private static String sentence(Exception e, Advice advice) {
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof DiskFullException && !(e instanceof CommandFailedException)) {
                 return cause.getMessage() + ": free some space there, then try again";
@@ -95,10 +96,10 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
             return file.getFile() + ": " + file.getReason();
         }
         if (e instanceof TaffrailException refused) {
-            return Advice.sentence(refused);
+            return advice.sentence(refused);
         }
         if (e instanceof CommandFailedException failed) {
-            return failed.lines().get(0) + Advice.behind(e.getCause());
+            return failed.lines().get(0) + advice.behind(e.getCause());
         }
         if (e instanceof IOException && e.getMessage() != null) {
             return e.getMessage();

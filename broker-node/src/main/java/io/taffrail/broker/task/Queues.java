@@ -139,7 +139,7 @@ public final class Queues {
     public static LogFailure unknown(String name) {
         return LogFailure.of(
                 LogError.UNKNOWN_GROUP,
-                "queue %s does not exist: check its name, or create it with 'taffrail queue create'"
+                "queue %s does not exist: check its name with 'taffrail queue list'"
                         .formatted(name));
     }
 

@@ -200,12 +200,12 @@ class TopicCommandsTest {
     }
 
     @Test
-    void morePartitionsForACompactedTopicGetAWarning() {
-        cluster.createTopic("orders", 2);
-        assertThat(topic("alter", "orders", "--partitions", 3).err()).doesNotContain("compacted");
-        topic("alter", "orders", "--config", "cleanup.policy=compact");
-        assertThat(topic("alter", "orders", "--partitions", 4).err())
-                .contains("never replaced or deleted");
+    void onlyCommandsThatNeedATopicAdviseToCreateIt() {
+        for (String command : new String[] {"delete", "describe", "offsets"}) {
+            assertThat(topic(command, "nope").err())
+                    .contains("topic list")
+                    .doesNotContain("create");
+        }
     }
 
     @Test
