@@ -33,6 +33,7 @@
     <label>Headers, one in each line<textarea name="headers" rows="2" placeholder="name=value" spellcheck="false"></textarea></label>
   `)
   @template.part.dialog(frame = frame, id = "grow", title = "Add partitions", action = link("/topic/add-partitions", "topic", its, "id", topic.topicId()), submit = "Add", content = @`
+    <input type="hidden" name="preview" value="yes">
     <p class="muted">Keys then map to other partitions. Partitions cannot be removed again.</p>
     <label>Number of partitions afterwards<input name="partitions" type="number" required min="${topic.partitionCount() + 1}" value="${topic.partitionCount() + 1}"></label>
   `)

@@ -14,10 +14,12 @@ import java.io.PrintStream;
  * @param out for data; not buffered, and reports when its reader has left ({@link StandardOutput})
  * @param err for messages
  * @param terminal whether {@code err} is a terminal
+ * @param typed whether a person has typed the command, and can answer on {@code in}
  */
-public record Streams(InputStream in, StandardOutput out, StandardError err, boolean terminal) {
+public record Streams(
+        InputStream in, StandardOutput out, StandardError err, boolean terminal, boolean typed) {
     public static Streams of(InputStream in, OutputStream out, PrintStream err, boolean terminal) {
-        return new Streams(in, new StandardOutput(out), new StandardError(err), terminal);
+        return new Streams(in, new StandardOutput(out), new StandardError(err), terminal, false);
     }
 
     /**
@@ -25,10 +27,12 @@ public record Streams(InputStream in, StandardOutput out, StandardError err, boo
      * the reader has left.
      */
     static Streams ofProcess() {
-        return of(
+        boolean terminal = Boolean.getBoolean("taffrail.terminal");
+        return new Streams(
                 new FileInputStream(FileDescriptor.in),
-                new FileOutputStream(FileDescriptor.out),
-                System.err,
-                Boolean.getBoolean("taffrail.terminal"));
+                new StandardOutput(new FileOutputStream(FileDescriptor.out)),
+                new StandardError(System.err),
+                terminal,
+                terminal && Confirmation.isProcessTyped());
     }
 }

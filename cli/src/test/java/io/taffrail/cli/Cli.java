@@ -50,6 +50,21 @@ public final class Cli {
         return new Result(rest.exitCode, out.toByteArray(), rest.err);
     }
 
+    /** Runs the program as if a person had typed it, and then this answer. */
+    public static Result runTyped(String answer, String... args) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        ByteArrayOutputStream err = new ByteArrayOutputStream();
+        Streams streams =
+                new Streams(
+                        new ByteArrayInputStream(answer.getBytes(UTF_8)),
+                        new StandardOutput(out),
+                        new StandardError(new PrintStream(err, true, UTF_8)),
+                        true,
+                        true);
+        int exitCode = Main.run(streams, isolated(Map.of()), args);
+        return new Result(exitCode, out.toByteArray(), err.toString(UTF_8));
+    }
+
     /** Runs the program with only these environment variables. */
     static Result runWith(Map<String, String> environment, Object... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();

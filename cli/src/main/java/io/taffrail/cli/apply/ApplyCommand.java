@@ -4,13 +4,13 @@ package io.taffrail.cli.apply;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Confirmation;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.access.LiteralNames;
-import io.taffrail.cli.topic.TableGrowth;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -18,6 +18,7 @@ import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.console.records.Forecast;
+import io.taffrail.console.records.TableGrowth;
 import io.taffrail.model.LogError;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessPolicy;
@@ -35,7 +36,6 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -115,14 +115,8 @@ public final class ApplyCommand implements Callable<Integer> {
         for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
             TopicDescription present = topics.get(topic.value().name());
             if (present != null) {
-                Optional<String> growth =
-                        topic.value()
-                                .partitions()
-                                .flatMap(count -> TableGrowth.warning(present, count.value()));
-                Stream.concat(
-                                Difference.unmendedLack(topic.value(), present).stream(),
-                                growth.stream())
-                        .forEach(warning -> streams.err().println(place(topic.line()) + warning));
+                Difference.unmendedLack(topic.value(), present)
+                        .ifPresent(warning -> streams.err().println(place(topic.line()) + warning));
             }
         }
     }
@@ -159,6 +153,9 @@ public final class ApplyCommand implements Callable<Integer> {
         Map<Change, Forecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());
         QueueCheck.check(wanted, topics, queues);
+        forecasts.forEach(
+                (change, found) -> streams.err().println(place(change.line()) + found.sentence()));
+        confirmGrowth(changes, admin);
         make(changes, changer, forecasts);
     }
 
@@ -206,10 +203,34 @@ public final class ApplyCommand implements Callable<Integer> {
         return forecasts;
     }
 
+    private void confirmGrowth(List<Change> changes, Admin admin) throws IOException {
+        Map<String, Map<String, String>> settings = new HashMap<>();
+        for (Change change : changes) {
+            if (change instanceof Change.Configure configure) {
+                settings.put(configure.topic(), configure.to());
+            }
+        }
+        boolean harms = false;
+        for (Change change : changes) {
+            if (change instanceof Change.AddPartitions add) {
+                Optional<String> warning =
+                        TableGrowth.warning(
+                                admin,
+                                add.topic(),
+                                add.to(),
+                                settings.getOrDefault(add.topic(), Map.of()),
+                                Set.of());
+                warning.ifPresent(text -> streams.err().println(place(add.line()) + text));
+                harms |= warning.isPresent();
+            }
+        }
+        if (harms && !dryRun && !file.toString().equals("-")) {
+            Confirmation.require(streams, "Apply the file all the same?");
+        }
+    }
+
     private void make(List<Change> changes, Changer changer, Map<Change, Forecast> forecasts)
             throws IOException {
-        forecasts.forEach(
-                (change, found) -> streams.err().println(place(change.line()) + found.sentence()));
         for (Change change : changes) {
             try {
                 if (!dryRun) {

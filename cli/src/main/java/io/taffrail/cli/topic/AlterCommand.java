@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
+import io.taffrail.cli.Confirmation;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -15,9 +16,11 @@ import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.console.records.Forecast;
+import io.taffrail.console.records.TableGrowth;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -98,6 +101,9 @@ final class AlterCommand implements Callable<Integer> {
         Map<String, String> configs = plainConfigs();
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            if (partitions != null) {
+                confirmGrowth(admin, configs);
+            }
             var replicas = new ReplicationFactorChange(admin, streams, name);
             boolean replicasFirst = replicationFactor != null && isMoreThanNow(admin);
             if (replicasFirst) {
@@ -167,9 +173,15 @@ final class AlterCommand implements Callable<Integer> {
         return new ParameterException(spec.commandLine(), message);
     }
 
+    private void confirmGrowth(Admin admin, Map<String, String> configs) throws IOException {
+        Optional<String> warning = TableGrowth.warning(admin, name, partitions, configs, unset);
+        if (warning.isPresent()) {
+            streams.err().println(warning.get());
+            Confirmation.require(streams, "Add the partitions all the same?");
+        }
+    }
+
     private void addPartitions(Admin admin) {
-        TableGrowth.warning(TaffrailClient.await(admin.describeTopic(name)), partitions)
-                .ifPresent(streams.err()::println);
         List<PartitionDescription> added =
                 TaffrailClient.await(admin.createPartitions(name, partitions));
         streams.err()

@@ -117,6 +117,9 @@ final class FakeAdminService extends FakeReassignments {
                                 LogError.INVALID_CONFIG,
                                 "it has " + before + " partitions, and they cannot be removed");
                     }
+                    if (request.getValidateOnly()) {
+                        return CreatePartitionsResponse.getDefaultInstance();
+                    }
                     cluster.logs()
                             .addPartitions(topic.name(), request.getPartitionCount() - before);
                     CreatePartitionsResponse.Builder response =

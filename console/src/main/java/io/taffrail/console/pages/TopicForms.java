@@ -10,6 +10,7 @@ import io.taffrail.console.records.Forecast;
 import io.taffrail.console.records.Range;
 import io.taffrail.console.records.RecordQuery;
 import io.taffrail.console.records.Selection;
+import io.taffrail.console.records.TableGrowth;
 import io.taffrail.console.web.Parameters;
 import io.taffrail.console.web.Refusal;
 import io.taffrail.model.config.Quantity;
@@ -122,17 +123,31 @@ final class TopicForms {
         visit.changed(Format.link("/topic/settings", "topic", topic, "saved", "1"));
     }
 
-    /** Returns true for the first of the two steps in which the pages delete records. */
+    /** Returns true for the first of the two steps of a harmful change. */
     private static boolean wantsPreview(Parameters form) {
         return form.has("preview") && !form.has("apply");
     }
 
     static void addPartitions(Visit visit) throws IOException {
         String topic = topicOf(visit);
-        TaffrailClient.await(
-                visit.admin()
-                        .createPartitions(
-                                topic, visit.exchange().form().requiredInt("partitions")));
+        Parameters form = visit.exchange().form();
+        int partitions = form.requiredInt("partitions");
+        Optional<String> warning =
+                wantsPreview(form)
+                        ? TableGrowth.warning(visit.admin(), topic, partitions, Map.of(), Set.of())
+                        : Optional.empty();
+        if (warning.isPresent()) {
+            visit.render(
+                    "part/deletion",
+                    "effect",
+                    warning.get(),
+                    "submit",
+                    "Add all the same",
+                    "value",
+                    "yes");
+            return;
+        }
+        TaffrailClient.await(visit.admin().createPartitions(topic, partitions));
         visit.changed(Format.link("/topic", "topic", topic));
     }
 

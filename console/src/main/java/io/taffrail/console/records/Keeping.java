@@ -64,6 +64,10 @@ record Keeping(long ms, long bytes, long replacedMs, long tombstoneMs) {
                 limit.apply("compact", TopicSetting.DELETE_RETENTION_MS));
     }
 
+    boolean compacts() {
+        return replacedMs < Long.MAX_VALUE;
+    }
+
     boolean compactsMoreThan(Keeping before) {
         return replacedMs < before.replacedMs || tombstoneMs < before.tombstoneMs;
     }
