@@ -151,7 +151,7 @@ public final class FaultReporter implements ReplicaFaults {
                             report.partition());
             case CORRUPT ->
                     LOG.warn(
-                            "the log of {} on this broker is damaged; reporting it to the"
+                            "the log of {} on this broker is damaged or cannot be opened; reporting it to the"
                                     + " controller",
                             report.partition());
             case LOST ->

@@ -64,6 +64,9 @@ final class LogOpening {
                 default -> LOG.error("opened {}", log.recoveryReport());
             }
         } catch (TooManyOpenFilesException e) {
+            if (replica.awaitsOpening()) { // a single refusal is no reason for an election
+                replica.health().handOver(environment.brokerId());
+            }
             replica.failed("this broker has no file descriptor left for its log");
             return false;
         } catch (IOException | RuntimeException | Error e) {
@@ -86,10 +89,10 @@ final class LogOpening {
     }
 
     /**
-     * Marks a replica whose log cannot be opened. Reports a fault only if the files are the cause.
-     * A lack of memory, for example, does not mean that they are damaged.
+     * Marks a replica whose log cannot be opened. Asks for a repair only if the files are the
+     * cause. A lack of memory, for example, does not mean that they are damaged.
      */
-    private static void failed(LocalReplica replica, Throwable cause) {
+    private void failed(LocalReplica replica, Throwable cause) {
         String why = "its log cannot be opened: " + cause.getMessage();
         boolean isNew = !replica.unavailable().equals(Optional.of(why));
         if (isNew && cause instanceof DiskFullException) {
@@ -103,6 +106,8 @@ final class LogOpening {
         }
         if (cause instanceof NewerFormatException || cause instanceof DamagedFileException) {
             replica.health().report(ReplicaFault.CORRUPT);
+        } else {
+            replica.health().handOver(environment.brokerId());
         }
     }
 }

@@ -145,6 +145,18 @@ final class ReplicaHealth {
         send(found);
     }
 
+    /**
+     * Makes the controller elect another member of the ISR, if this replica should lead and cannot
+     * open its log (P19). The fault is only in the metadata: no repair touches the files, the
+     * opening is repeated, and {@link #caughtUp} withdraws it.
+     */
+    synchronized void handOver(int brokerId) {
+        PartitionEntry now = entry.get();
+        if (now.isLedBy(brokerId) && now.isr().size() > 1 && !now.hasDamagedLeader()) {
+            send(ReplicaFault.CORRUPT);
+        }
+    }
+
     /** Repeats the report, because the controller has not recorded the fault, or refused it. */
     synchronized void reportAgain() {
         send(fault);

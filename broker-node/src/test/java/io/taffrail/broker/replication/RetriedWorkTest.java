@@ -63,6 +63,47 @@ class RetriedWorkTest {
     }
 
     @Test
+    void p19ALeaderWhoseLogCannotOpenHandsOverAndKeepsItsFiles() throws IOException {
+        restartWithUnreadableLog();
+        assertThat(follower.reports()).isEmpty();
+
+        script.elect(2, 1, 2);
+        follower.tendRepairs();
+        script.records(2, ReplicaFault.CORRUPT);
+        script.elect(1, 1);
+        follower.disk().clearFailures();
+        follower.tendRepairs();
+
+        assertThat(ScriptInvariants.values(follower.log())).containsExactly("a");
+        script.replicate(2);
+        assertThat(follower.reports())
+                .map(ReplicaFaults.Report::fault)
+                .containsExactly(ReplicaFault.CORRUPT, ReplicaFault.CORRUPT, ReplicaFault.NONE);
+    }
+
+    @Test
+    void p19TheOnlyReplicaInSyncLeadsOnceItsLogOpens() throws IOException {
+        restartWithUnreadableLog();
+
+        script.elect(2, 2);
+        follower.disk().clearFailures();
+        follower.tendRepairs();
+
+        assertThat(follower.leads()).isTrue();
+        assertThat(follower.reports()).isEmpty();
+    }
+
+    private void restartWithUnreadableLog() throws IOException {
+        follower.cleanStop();
+        follower.disk()
+                .failAlways(
+                        operation -> operation.toString().contains("orders-0"),
+                        () -> new IOException("Permission denied"));
+        script.start(2);
+        assertThat(follower.openLog()).isEmpty();
+    }
+
+    @Test
     void aLogIsOpenedOnceItsErrorHasPassed() throws IOException {
         script.assign(1);
         follower.disk()
