@@ -3,6 +3,7 @@ package io.taffrail.broker.partition;
 
 import io.taffrail.model.cluster.DirectoryId;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * Open request: a follower asks its leader for a subscription, or continues to look for the offset
@@ -16,6 +17,7 @@ import java.util.OptionalInt;
  *     flush=commit} all of it is fsynced
  * @param lastEpoch epoch of the last entry in its log; empty if the log is empty
  * @param tombstoneHorizon offset below which tombstones may be missing in its log (P22)
+ * @param placedIndex assignment under which it follows; empty if an older broker does not say
  */
 public record FollowerOpen(
         int brokerId,
@@ -25,4 +27,5 @@ public record FollowerOpen(
         int leaderEpoch,
         long logEndOffset,
         OptionalInt lastEpoch,
-        long tombstoneHorizon) {}
+        long tombstoneHorizon,
+        OptionalLong placedIndex) {}

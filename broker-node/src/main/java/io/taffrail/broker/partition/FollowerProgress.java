@@ -8,6 +8,7 @@ import java.util.OptionalLong;
  * and when it was last at the log end. Times are in nanoseconds of one clock.
  */
 final class FollowerProgress {
+    private final long placedIndex;
     private long brokerEpoch = -1;
     private long subscription = -1;
     private OptionalLong acknowledged = OptionalLong.empty();
@@ -18,10 +19,15 @@ final class FollowerProgress {
     private long markOffset;
     private long markAt;
 
-    FollowerProgress(long logEndOffset, long now) {
+    FollowerProgress(long placedIndex, long logEndOffset, long now) {
+        this.placedIndex = placedIndex;
         caughtUpAt = now;
         markOffset = logEndOffset;
         markAt = now;
+    }
+
+    long placedIndex() {
+        return placedIndex;
     }
 
     long brokerEpoch() {

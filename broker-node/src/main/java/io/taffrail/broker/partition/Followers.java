@@ -40,9 +40,14 @@ final class Followers {
      */
     void assign(PartitionEntry partition, long logEndOffset, long now) {
         for (ReplicaEntry replica : partition.replicas()) {
-            if (replica.brokerId() != leaderId) {
-                byBroker.computeIfAbsent(
-                        replica.brokerId(), id -> new FollowerProgress(logEndOffset, now));
+            boolean isKnown =
+                    find(replica.brokerId())
+                            .filter(known -> known.placedIndex() == replica.placedIndex())
+                            .isPresent();
+            if (replica.brokerId() != leaderId && !isKnown) {
+                byBroker.put(
+                        replica.brokerId(),
+                        new FollowerProgress(replica.placedIndex(), logEndOffset, now));
             }
         }
         byBroker.keySet().removeIf(id -> partition.replicaOn(id).isEmpty());
@@ -89,10 +94,18 @@ final class Followers {
         return follower.get().isNewer(open) ? LeaderState.Opened.YES : LeaderState.Opened.PASSED;
     }
 
+    /**
+     * Returns false also for a replica that was removed and added again, until its broker knows
+     * that. It may then delete its log, so it must not join the ISR before (P12).
+     */
     private static boolean isAssigned(FollowerOpen open, PartitionEntry partition) {
         return partition
                 .replicaOn(open.brokerId())
                 .filter(replica -> replica.directoryId().equals(open.directoryId()))
+                .filter(
+                        replica ->
+                                open.placedIndex().stream()
+                                        .allMatch(index -> index == replica.placedIndex()))
                 .isPresent();
     }
 

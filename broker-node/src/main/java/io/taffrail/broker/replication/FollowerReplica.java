@@ -273,7 +273,11 @@ final class FollowerReplica implements ReplicationTarget {
                             offered.map(OffsetAndEpoch::offset).orElse(log.logEndOffset()),
                             offered.map(end -> OptionalInt.of(end.leaderEpoch()))
                                     .orElse(lastEpoch()),
-                            log.tombstoneHorizon());
+                            log.tombstoneHorizon(),
+                            OptionalLong.of(
+                                    entry.replicaOn(environment.brokerId())
+                                            .orElseThrow()
+                                            .placedIndex()));
         }
         return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
     }

@@ -168,7 +168,8 @@ final class LeaderScript {
                 EPOCH,
                 end,
                 OptionalInt.empty(),
-                0);
+                0,
+                OptionalLong.empty());
     }
 
     LeaderScript open(int brokerId, long end) {

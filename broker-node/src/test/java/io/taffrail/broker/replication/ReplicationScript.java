@@ -177,6 +177,11 @@ final class ReplicationScript {
         tell(controller.assign(List.of(ids)));
     }
 
+    /** Begins a move that adds a replica. */
+    void add(int id) throws IOException {
+        tell(controller.add(id));
+    }
+
     /** Accepts the leader's newest proposal. */
     void grant() throws IOException {
         PartitionEntry before = entry();

@@ -24,6 +24,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Controller of a {@link ReplicationScript}. It makes no decisions, and records what the script
@@ -44,6 +45,7 @@ final class ScriptController {
     private Optional<PossibleLoss> loss = Optional.empty();
     private int minIsr = 2;
     private List<Integer> isr = List.of();
+    private List<Integer> adding = List.of();
     private long partitionEpoch;
     private long index;
 
@@ -102,7 +104,7 @@ final class ScriptController {
                 List.of(),
                 minIsr,
                 false,
-                List.of(),
+                adding,
                 List.of(),
                 uncleanEpoch,
                 loss,
@@ -162,8 +164,14 @@ final class ScriptController {
     List<MetadataChange> assign(List<Integer> ids) {
         replicas = ids;
         placed.keySet().retainAll(ids);
+        adding = adding.stream().filter(ids::contains).toList();
         isr = isr.stream().filter(ids::contains).toList();
         return changed();
+    }
+
+    List<MetadataChange> add(int id) {
+        adding = List.of(id);
+        return assign(Stream.concat(replicas.stream(), Stream.of(id)).toList());
     }
 
     /** Records the disk of a living broker as failed. */

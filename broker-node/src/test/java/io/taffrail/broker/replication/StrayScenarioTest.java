@@ -3,6 +3,7 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.storage.Stray;
 import io.taffrail.broker.storage.StrayRule;
 import io.taffrail.model.cluster.MetadataChange;
@@ -54,6 +55,27 @@ class StrayScenarioTest {
         script.assign(1, 2, 3);
         assertThat(third.log().damage()).isEmpty();
         assertThat(third.reports()).isEmpty();
+    }
+
+    /** The broker will still hear of its removal, and may then delete what it has acknowledged. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void p12ALeaderCountsNoFollowerOfAnEarlierAssignment(boolean leaderMissesRemoval)
+            throws IOException {
+        script.replicate(2, 3);
+        script.deaf(3);
+        if (leaderMissesRemoval) {
+            script.deaf(1);
+        }
+        script.assign(1, 2);
+        script.add(3);
+        script.hears(1);
+
+        assertThat(script.subscription(3).ended()).isPresent();
+        assertThat(script.open(3)).isInstanceOf(OpenOutcome.Refused.class);
+
+        script.hears(3);
+        assertThat(script.open(3)).isInstanceOf(OpenOutcome.Accepted.class);
     }
 
     @Test

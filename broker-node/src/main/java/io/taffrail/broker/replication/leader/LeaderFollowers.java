@@ -98,7 +98,11 @@ final class LeaderFollowers implements ReplicationSource {
             case STALE_BROKER ->
                     refused(open, "is not registered with broker epoch " + open.brokerEpoch());
             case NOT_A_REPLICA ->
-                    refused(open, "has no replica of it in directory " + open.directoryId());
+                    refused(
+                            open,
+                            "has no replica of it in directory "
+                                    + open.directoryId()
+                                    + ", or knows another assignment of it");
             case YES -> compare(open);
         };
     }

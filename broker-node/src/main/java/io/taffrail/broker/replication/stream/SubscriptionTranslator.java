@@ -40,6 +40,7 @@ final class SubscriptionTranslator {
                         .setLogEndOffset(open.logEndOffset())
                         .setTombstoneHorizon(open.tombstoneHorizon());
         open.lastEpoch().ifPresent(proto::setLastEpoch);
+        open.placedIndex().ifPresent(proto::setPlacedIndex);
         return proto.build();
     }
 
@@ -58,7 +59,10 @@ final class SubscriptionTranslator {
                 open.getLeaderEpoch(),
                 open.getLogEndOffset(),
                 open.hasLastEpoch() ? OptionalInt.of(open.getLastEpoch()) : OptionalInt.empty(),
-                open.getTombstoneHorizon());
+                open.getTombstoneHorizon(),
+                open.hasPlacedIndex()
+                        ? OptionalLong.of(open.getPlacedIndex())
+                        : OptionalLong.empty());
     }
 
     static SubscriptionAck toProto(int slot, Vouched vouched, long servedBytes) {

@@ -182,7 +182,8 @@ final class LogTarget implements ReplicationTarget, LogListener {
                                     leaderEpoch,
                                     log.logEndOffset(),
                                     log.latestEpoch(),
-                                    log.tombstoneHorizon());
+                                    log.tombstoneHorizon(),
+                                    OptionalLong.empty());
                     return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
                 });
     }
