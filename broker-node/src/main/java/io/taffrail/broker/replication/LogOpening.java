@@ -2,13 +2,16 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
@@ -53,7 +56,15 @@ final class LogOpening {
                 replica.health().report(ReplicaFault.LOST);
                 return true;
             }
-            PartitionLog log = logs.open(partition, settings.of(partition, image), replica);
+            LogConfig config = settings.of(partition, image);
+            PartitionEntry entry = replica.entry();
+            if (!logs.clearFormerLog(partition, entry, placed, beginsEmpty(entry, config, image))) {
+                LOG.info(
+                        "{}: the log of an earlier assignment stays closed until there is a leader",
+                        partition);
+                return true;
+            }
+            PartitionLog log = logs.open(partition, config, replica);
             if (logs.isNewlyPlaced(placed)) {
                 limitHorizon(log);
             }
@@ -73,6 +84,18 @@ final class LogOpening {
             failed(replica, e);
         }
         return true;
+    }
+
+    /**
+     * Returns whether a move adds this replica to a table, and no one relies on its log yet (P22).
+     */
+    private boolean beginsEmpty(PartitionEntry entry, LogConfig config, MetadataImage image) {
+        int self = environment.brokerId();
+        return config.compact()
+                && image.featureLevel() >= FeatureLevel.FRESH_COPIES
+                && entry.adding().contains(self)
+                && !entry.isr().contains(self)
+                && !entry.elr().contains(self);
     }
 
     /**

@@ -37,6 +37,18 @@ final class Placement {
         return entry.filter(this::isHere).isPresent();
     }
 
+    /**
+     * Returns whether the replica here was removed between two states, and a move adds it again.
+     */
+    boolean isAddedAgain(PartitionEntry before, PartitionEntry now) {
+        return now.adding().contains(environment.brokerId())
+                && placedIndex(before) != placedIndex(now);
+    }
+
+    private long placedIndex(PartitionEntry partition) {
+        return partition.replicaOn(environment.brokerId()).orElseThrow().placedIndex();
+    }
+
     /** Returns all partitions that {@code image} places here. */
     List<PartitionEntry> of(MetadataImage image) {
         List<PartitionEntry> here = new ArrayList<>();

@@ -143,6 +143,45 @@ public final class ReplicaLogs {
         }
     }
 
+    /**
+     * Empties a log that is left from an earlier assignment, if the replica must begin empty (P22).
+     * Returns false if the log has to stay closed, because there is no leader and it may be the
+     * last copy.
+     */
+    boolean clearFormerLog(
+            TopicPartition partition,
+            PartitionEntry entry,
+            ReplicaEntry replica,
+            boolean beginsEmpty)
+            throws IOException {
+        FormerLog former = new FormerLog(files, pathOf(partition));
+        if (beginsEmpty && isNewlyPlaced(replica)) {
+            former.mark();
+        }
+        if (!former.isMarked()) {
+            return true;
+        }
+        if (beginsEmpty) {
+            if (entry.leader().isEmpty()) {
+                return false;
+            }
+            boolean mayBeLastCopy = entry.hasDamagedLeader() || entry.loss().isPresent();
+            knownEnds.remove(partition.directoryName());
+            former.empty(replica.placedIndex(), mayBeLastCopy);
+            LOG.info(
+                    "{}: emptied the log of an earlier assignment, which may have deleted keys",
+                    partition);
+            if (mayBeLastCopy) {
+                LOG.warn(
+                        "{}: the .removed files in {} may have records that the partition has lost. Delete them when you no longer need their bytes",
+                        partition,
+                        former.directory());
+            }
+        }
+        former.unmark();
+        return true;
+    }
+
     /** Returns whether the replica was placed here after this broker last stopped. */
     boolean isNewlyPlaced(ReplicaEntry replica) {
         return replica.placedIndex() > appliedAtStart.index();

@@ -231,6 +231,9 @@ public final class Replicas {
     private void apply(List<PartitionEntry> mine, MetadataImage image) throws IOException {
         List<LocalReplica> changed = new ArrayList<>();
         for (PartitionEntry partition : mine) {
+            replicas.find(partition)
+                    .filter(former -> placement.isAddedAgain(former.entry(), partition))
+                    .ifPresent(former -> setAside(former, image));
             Optional<LocalReplica> known = replicas.find(partition);
             LocalReplica replica = known.orElseGet(() -> begin(partition, image));
             replica.entry(partition);

@@ -6,18 +6,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when the copy of a compacted log continues below the tombstone horizon (P22). */
+/** Tests when the copy of a compacted log continues, and when it begins again (P22). */
 class UnfinishedCopyTest {
     private static final int NEW = 4;
 
@@ -178,10 +182,128 @@ class UnfinishedCopyTest {
         script.copyAroundDamage(3);
 
         assertThat(values(3)).startsWith("1", "2");
-        assertThat(third.disk().list(log(3).directory()))
-                .filteredOn(file -> file.toString().endsWith(".removed"))
-                .as("both parts of its former log")
-                .hasSize(2);
+        assertThat(removedFiles(3)).as("both parts of its former log").hasSize(2);
+    }
+
+    @Test
+    void p22AStrayBringsNoKeyBackToALeaderThatHasLostItsCheckpoint() throws IOException {
+        deleteWithoutThird();
+        restartLeaderWithoutCheckpoint();
+
+        script.add(3);
+        script.replicate(3);
+
+        assertThat(values(3)).isEqualTo(values(1));
+        assertThat(script.broker(3).reports()).isEmpty();
+        assertThat(removedFiles(3)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void p22ABrokerThatHasMissedItsRemovalBringsNoKeyBack(boolean wasStopped) throws IOException {
+        script.deaf(3);
+        deleteWithoutThird();
+        restartLeaderWithoutCheckpoint();
+        script.add(3);
+
+        if (wasStopped) {
+            script.broker(3).cleanStop();
+            script.start(3);
+        } else {
+            script.hears(3);
+        }
+        script.replicate(3);
+
+        assertThat(values(3)).isEqualTo(values(1));
+        assertThat(script.broker(3).reports()).isEmpty();
+    }
+
+    @Test
+    void p22AStrayWithADamagedTombstoneRestoresNoKeyBehindADamagedLeader() throws IOException {
+        produce("gone=");
+        roll();
+        script.replicate(3);
+        ScriptBroker third = script.broker(3);
+        third.disk().flipBit(third.logFile(), third.disk().size(third.logFile()) - 1, 0);
+        script.invariants().leavesOut(3);
+        removeTombstonesWithoutThird();
+        ScriptBroker first = script.broker(1);
+        first.disk()
+                .flipBit(
+                        first.logFile(),
+                        2L * ScriptInvariants.entries(log(1)).get(0).bytes().limit() - 1,
+                        0);
+        log(1).scrub(0, 1 << 20);
+        script.isr(1);
+        script.records(1, ReplicaFault.CORRUPT);
+
+        script.add(3);
+        log(3).scrub(0, 1 << 20);
+        script.records(3, third.local().health().fault());
+        script.copyAroundDamage(3);
+
+        assertThat(values(3)).doesNotContain("deleted");
+        assertThat(removedFiles(3)).as("its former segments").isNotEmpty();
+    }
+
+    /** A leader that was down during the return would not let the tombstone age anew. */
+    @Test
+    void p22AStrayShowsNoValueWhoseTombstoneHasBegunToAge() throws IOException {
+        script.assign(1, 2);
+        produce("gone=");
+        roll();
+        compact(1);
+        compact(2);
+
+        script.add(3);
+        script.replicate(3);
+
+        assertThat(values(3)).contains("null").doesNotContain("deleted");
+    }
+
+    @Test
+    void p22AStrayThatReturnsWithoutALeaderIsEmptiedOnceThereIsOne() throws IOException {
+        returnWithoutLeader();
+
+        restartLeaderWithoutCheckpoint();
+        script.replicate(3);
+
+        assertThat(values(3)).isEqualTo(values(1));
+    }
+
+    @Test
+    void p22AStrayThatIsElectedAsTheLastCopyKeepsItsRecords() throws IOException {
+        returnWithoutLeader();
+        script.invariants().mayLose();
+
+        script.electUncleanly(3);
+
+        assertThat(script.broker(3).leads()).isTrue();
+        assertThat(values(3)).contains("1", "2", "3", "4", "5");
+    }
+
+    private void returnWithoutLeader() throws IOException {
+        deleteWithoutThird();
+        script.loseLeader();
+        script.add(3);
+        script.powerCut(3);
+        script.start(3);
+    }
+
+    private void restartLeaderWithoutCheckpoint() throws IOException {
+        Path checkpoint = log(1).directory().resolve(Checkpoint.FILE_NAME);
+        script.loseLeader();
+        script.broker(1).cleanStop();
+        script.broker(1).disk().delete(checkpoint);
+        script.start(1);
+        script.elect(1, 1, 2);
+        assertThat(log(1).tombstoneHorizon()).isZero();
+    }
+
+    private List<Path> removedFiles(int id) throws IOException {
+        return script.broker(id).disk().list(log(id).directory()).stream()
+                .filter(file -> file.toString().endsWith(".removed"))
+                .toList();
     }
 
     private void deleteWithoutThird() throws IOException {
@@ -203,7 +325,7 @@ class UnfinishedCopyTest {
     }
 
     private void beginCopy() throws IOException {
-        script.assign(1, 2, NEW);
+        script.add(NEW);
         script.follow(NEW);
         copyOneEntry();
     }

@@ -113,6 +113,12 @@ public final class FeatureLevel {
     /** Level at which an interrupted copy continues below the tombstone horizon (P22). */
     public static final int CONTINUED_COPIES = 5;
 
+    /**
+     * Level at which leaders refuse followers of an earlier assignment (P12), so that a replica
+     * which a move adds can give up its former compacted log (P22).
+     */
+    public static final int FRESH_COPIES = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 
