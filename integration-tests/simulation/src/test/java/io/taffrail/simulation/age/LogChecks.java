@@ -6,16 +6,11 @@ import io.taffrail.api.v1.NewRecord;
 import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.model.batch.Compression;
-import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.simulation.SimBroker;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
+import io.taffrail.simulation.StoredRecords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +21,6 @@ import java.util.Map;
  * Comparison of a partition with its model, while nothing is written and all replicas are in sync.
  */
 record LogChecks(AgeCluster cluster, ModelLog model) {
-    private static final int READ_BYTES = 1 << 20;
 
     void checkReplicas() {
         List<SimBroker> holders = cluster.holders(model);
@@ -141,58 +135,29 @@ record LogChecks(AgeCluster cluster, ModelLog model) {
         return Duration.ofMillis(cluster.nowMs() - model.at(offset).getTimestampMs());
     }
 
-    /** Returns the offsets of a replica's records, and checks their content. */
+    /** Returns the offsets of a replica's records, and checks their order and content. */
     List<Long> storedOffsets(PartitionLog log) {
         List<Long> offsets = new ArrayList<>();
-        long next = log.logStartOffset();
-        try {
-            while (next < log.logEndOffset()
-                    && log.read(next, log.logEndOffset(), READ_BYTES) instanceof LogSlice slice) {
-                try (slice) {
-                    if (slice.nextOffset() <= next) {
-                        break;
+        StoredRecords.forEach(
+                log,
+                (record, offset) -> {
+                    boolean rises = offsets.isEmpty() || offsets.get(offsets.size() - 1) < offset;
+                    if (!rises || !isSame(model.at(offset), record)) {
+                        cluster.findings()
+                                .violated(
+                                        Violation.WRONG_RECORD,
+                                        "a replica of " + model + " differs at offset " + offset);
                     }
-                    ByteBuffer entries = slice.copy();
-                    for (int at = 0;
-                            at < entries.limit();
-                            at += RecordBatchLayout.entryBytes(entries, at)) {
-                        addOffsets(entries, at, offsets);
-                    }
-                    next = slice.nextOffset();
-                }
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+                    offsets.add(offset);
+                });
         offsets.removeIf(offset -> offset < log.logStartOffset());
         return offsets;
     }
 
-    private void addOffsets(ByteBuffer entries, int at, List<Long> offsets) throws IOException {
-        ByteBuffer stored =
-                entries.slice(
-                        at + RecordBatchLayout.RECORDS_POSITION,
-                        RecordBatchLayout.recordsBytes(entries, at));
-        RecordCursor records =
-                new RecordCursor(
-                        Compression.byId(RecordBatchLayout.compressionId(entries, at))
-                                .orElseThrow()
-                                .decompress(stored, READ_BYTES));
-        while (records.next()) {
-            long offset = RecordBatchLayout.baseOffset(entries, at) + records.offsetDelta();
-            NewRecord written = model.at(offset);
-            if (!written.getKey().asReadOnlyByteBuffer().equals(records.key())
-                    || written.hasValue() != records.hasValue()
-                    || (written.hasValue()
-                            && !written.getValue()
-                                    .asReadOnlyByteBuffer()
-                                    .equals(records.value()))) {
-                cluster.findings()
-                        .violated(
-                                Violation.WRONG_RECORD,
-                                "a replica of " + model + " differs at offset " + offset);
-            }
-            offsets.add(offset);
-        }
+    private static boolean isSame(NewRecord written, RecordCursor stored) {
+        return written.getKey().asReadOnlyByteBuffer().equals(stored.key())
+                && written.hasValue() == stored.hasValue()
+                && (!written.hasValue()
+                        || written.getValue().asReadOnlyByteBuffer().equals(stored.value()));
     }
 }
