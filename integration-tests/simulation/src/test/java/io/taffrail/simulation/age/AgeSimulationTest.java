@@ -10,7 +10,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongConsumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +31,19 @@ final class AgeSimulationTest {
     /** Further seeds that may run until every situation has occurred. */
     private static final int SPARE_SEEDS = 100;
 
+    private static final Map<Life, AgeRun> SHARED_RUNS = new ConcurrentHashMap<>();
+
+    /** Run without a bug that several tests may need. */
+    private record Life(long seed, List<Episode> episodes) {
+        AgeRun runOnce() {
+            return SHARED_RUNS.computeIfAbsent(this, any -> AgeRun.of(seed, AgeBug.NONE, episodes));
+        }
+    }
+
+    private static AgeRun firstRun() {
+        return new Life(BuildSlice.firstSeed(), List.of(Episode.values())).runOnce();
+    }
+
     @Tag("seeds")
     @Test
     void clusterKeepsItsPromisesForMonths() {
@@ -36,7 +51,7 @@ final class AgeSimulationTest {
         Set<Situation> missing = EnumSet.allOf(Situation.class);
         LongConsumer run =
                 seed -> {
-                    AgeRun result = AgeRun.of(seed);
+                    AgeRun result = seed == BuildSlice.firstSeed() ? firstRun() : AgeRun.of(seed);
                     missing.removeAll(result.situations());
                     if (!result.violations().isEmpty()) {
                         wrong.add(result);
@@ -60,7 +75,7 @@ final class AgeSimulationTest {
     @Tag("seeds")
     @Test
     void theSameSeedMakesTheSameRun() {
-        AgeRun run = AgeRun.of(BuildSlice.firstSeed());
+        AgeRun run = firstRun();
 
         assertThat(AgeRun.of(run.seed()).trace()).isEqualTo(run.trace());
         assertThat(run.age()).isGreaterThan(Duration.ofDays(80));
@@ -90,7 +105,7 @@ final class AgeSimulationTest {
                         SeedSearch.CLUSTER_SEEDS,
                         seed -> AgeRun.of(seed, bug, episodes).violations().containsKey(expected));
 
-        assertThat(AgeRun.of(found, AgeBug.NONE, episodes).violations())
+        assertThat(new Life(found, episodes).runOnce().violations())
                 .describedAs("seed %d without the bug", found)
                 .isEmpty();
     }
