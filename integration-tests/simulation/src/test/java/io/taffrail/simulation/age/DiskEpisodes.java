@@ -43,10 +43,11 @@ record DiskEpisodes(AgeCluster cluster, Workload load, Operator operator) {
                 .reachedIf(
                         full.log(cluster.entry(log)).orElseThrow().logEndOffset() < log.end(),
                         Situation.FULL_FOLLOWER_BEHIND);
-        load.logsOf(AgeTopic.EVENTS).forEach(ModelLog::trimmed);
         if (cluster.random().nextBoolean()) {
+            log.trimmed();
             operator.trim(log);
         } else {
+            load.logsOf(AgeTopic.EVENTS).forEach(ModelLog::trimmed);
             operator.set(AgeTopic.EVENTS, "retention.bytes", AgeTopic.SEGMENT_BYTES);
         }
         expectRoom(full, "records of " + log + " were deleted");

@@ -6,7 +6,6 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.simulation.SimBroker;
 import java.time.Duration;
 import java.util.List;
-import java.util.Set;
 
 /** Episodes in which one replica moves slowly. */
 record MoveEpisodes(AgeCluster cluster, Workload load, Operator operator) {
@@ -94,8 +93,8 @@ record MoveEpisodes(AgeCluster cluster, Workload load, Operator operator) {
     }
 
     /**
-     * Cancels a move that may have lasted for days. Sometimes repeats it, so that the half copy is
-     * used again.
+     * Cancels a move that may have lasted for days. Sometimes repeats it, so that the broker may
+     * still have the half copy.
      */
     void moveAndCancel() {
         ModelLog log = cluster.oneOf(load.tables());
@@ -109,7 +108,7 @@ record MoveEpisodes(AgeCluster cluster, Workload load, Operator operator) {
         }
         operator.cancelMove(log);
         cluster.findings().reached(Situation.MOVE_CANCELLED);
-        if (!Set.copyOf(cluster.holders(log)).equals(Set.copyOf(before))) {
+        if (!cluster.holders(log).equals(before)) {
             cluster.findings()
                     .violated(
                             Violation.MOVE,

@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.IntSummaryStatistics;
 import java.util.List;
 import java.util.LongSummaryStatistics;
+import java.util.OptionalInt;
 
 /** Checks of how each topic is spread over the running brokers. */
 record SpreadChecks(AgeCluster cluster) {
@@ -81,13 +82,17 @@ record SpreadChecks(AgeCluster cluster) {
                                                 .partition(entry.topicId(), entry.partition())
                                                 .orElseThrow()
                                                 .leader())
+                        .flatMapToInt(OptionalInt::stream)
                         .distinct()
                         .count();
-        if (heirs == 1) {
+        if (heirs < 2) {
             cluster.findings()
                     .violated(
                             Violation.ONE_HEIR,
-                            "one broker got all " + led.size() + " leaderships of " + failed);
+                            "fewer than two brokers got the "
+                                    + led.size()
+                                    + " leaderships of "
+                                    + failed);
         }
     }
 }

@@ -101,6 +101,7 @@ final class TableReader {
             sawLateDeletion |=
                     spent.toHours() > 0 && !record.hasValue() && table.containsKey(record.getKey());
             model.apply(record.getOffset(), table);
+            nextOffset = record.getOffset() + 1;
         }
         nextOffset = answer.getNext().getOffset();
         reads.add(
