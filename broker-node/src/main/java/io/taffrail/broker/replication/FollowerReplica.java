@@ -53,15 +53,13 @@ final class FollowerReplica implements ReplicationTarget {
 
     private final FollowerReads reads;
     private final FollowerHorizon horizon;
+    private final FollowerRestore restoration;
     private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
     private final FollowerState state; // guarded by lock
     private volatile boolean caughtUp; // set under lock
     private boolean contradicted; // guarded by lock
     private OptionalLong badEntryOffset = OptionalLong.empty(); // guarded by lock
-    private volatile long divergedOffset =
-            Long.MAX_VALUE; // kept entries from here on are not the leader's
-    private volatile long unrestorableOffset = -1; // log end that no kept entry continues
 
     /**
      * End of a shortened leader's log, while this log goes beyond it. The replica then offers only
@@ -96,6 +94,7 @@ final class FollowerReplica implements ReplicationTarget {
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
         this.horizon = new FollowerHorizon(log, environment.blocking());
+        this.restoration = new FollowerRestore(log, fence, lock);
         this.reads =
                 new FollowerReads(environment, log, entry, partitionCount, tier, listeners::tell);
         this.state = environment.rules().follower(environment.brokerId(), leaderEpoch);
@@ -214,47 +213,14 @@ final class FollowerReplica implements ReplicationTarget {
 
     /** Returns whether a repair has kept entries that the leader may be unable to send (P19). */
     private boolean mayRestore() {
-        long end = log.logEndOffset();
-        return !log.kept().isEmpty()
-                && entry.hasDamagedLeader()
-                && offered.isEmpty()
-                && end < divergedOffset
-                && end != unrestorableOffset;
+        return restoration.isPossible() && entry.hasDamagedLeader() && offered.isEmpty();
     }
 
     private void restore() {
         synchronized (lock) {
             pause(); // the leader has not compared the log that results
         }
-        long from = log.logEndOffset();
-        try {
-            if (log.kept().restore(this::appendKept)) {
-                unrestorableOffset = log.logEndOffset();
-            }
-        } catch (IOException e) {
-            LOG.warn("{}: could not restore the entries that its repair has kept", partition(), e);
-        }
-        if (log.logEndOffset() > from) {
-            LOG.warn(
-                    "{}: the leader's log is damaged too, so offsets {} to {} were restored from this replica's former log",
-                    partition(),
-                    from,
-                    log.logEndOffset() - 1);
-        }
-    }
-
-    private boolean appendKept(ByteBuffer entries, long fromOffset) throws IOException {
-        if (!fence.enter()) {
-            return false;
-        }
-        try {
-            synchronized (lock) {
-                return log.appendAsFollower(entries, fromOffset, OptionalInt.empty())
-                        instanceof FollowerAppendResult.Appended;
-            }
-        } finally {
-            fence.exit();
-        }
+        restoration.run();
     }
 
     private CompletableFuture<FollowerOpen> request() {
@@ -354,7 +320,7 @@ final class FollowerReplica implements ReplicationTarget {
                             free
                                     ? TruncationReason.OUT_OF_ISR_AND_ELR
                                     : TruncationReason.DIVERGENCE);
-            divergedOffset = end;
+            restoration.onDiverged(end);
             log.limitTombstoneHorizon(); // the offsets from here on get other records (P22)
             LOG.info(
                     "{}: truncated the log from offset {} to {}, where it diverged from the leader"
@@ -431,7 +397,7 @@ final class FollowerReplica implements ReplicationTarget {
                                 from,
                                 leaderEpoch,
                                 entry.hasDamagedLeader() || entry.loss().isPresent());
-                unrestorableOffset = -1;
+                restoration.onRestarted();
             } else {
                 log.restartAt(from);
             }
