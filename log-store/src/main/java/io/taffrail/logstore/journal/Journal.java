@@ -14,14 +14,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,12 +35,6 @@ public final class Journal {
 
     /** Limit of the records that wait for a round. A round has at most 65,535 blocks. */
     private static final int MAX_WAITING_BYTES = 8 << 20;
-
-    // Least distance between two logs that are forced early, so that this adds few fsyncs.
-    private static final int EARLY_FORCE_BLOCKS = (512 << 10) / Block.BYTES;
-    private static final int EARLY_FORCE_ROUNDS = 8;
-
-    private static final HolderForcing NO_FORCING = new HolderForcing(List.of());
 
     /** Log that has records in the journal. */
     public interface Holder {
@@ -64,7 +55,7 @@ public final class Journal {
         void failed();
     }
 
-    private enum State {
+    enum State {
         NEW,
         RUNNING,
         /** Takes records again after a checkpoint has emptied it. */
@@ -85,6 +76,7 @@ public final class Journal {
     private final Executor executor;
     private final Consumer<Duration> onForced;
     private final JournalKeys keys = new JournalKeys();
+    private final JournalCheckpoints checkpoints;
 
     /** Held while {@code journal-start} changes. Taken before {@link #fileLock}. */
     private final Object startLock = new Object();
@@ -102,17 +94,11 @@ public final class Journal {
     private JournalStart start;
     private List<Request> waiting = new ArrayList<>();
     private int waitingBytes;
-    private final Set<Holder> holders = new LinkedHashSet<>();
-    private HolderForcing forcing = NO_FORCING; // of the checkpoint that runs
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
-    private long blocksSinceEarlyForce;
-    private long roundsSinceEarlyForce;
-    private long endAtLastErase = Long.MAX_VALUE; // none: the journal was empty then
     private boolean full; // the last record found no room in the ring
     private boolean roundRuns;
-    private boolean checkpointRuns;
     private boolean emptied; // no record was added since the files were emptied
 
     /**
@@ -135,6 +121,7 @@ public final class Journal {
         this.rounds = new IoTimer(clock);
         this.executor = executor;
         this.onForced = onForced;
+        this.checkpoints = new JournalCheckpoints(this, lock, executor);
     }
 
     /**
@@ -216,11 +203,11 @@ public final class Journal {
             durableEnd = next;
             forcedBytes = newStart.forcedBytes();
             emptied = true;
-            endAtLastErase = Long.MAX_VALUE;
+            checkpoints.emptied();
         }
     }
 
-    private void moveTo(State newState) {
+    void moveTo(State newState) {
         synchronized (lock) {
             if (state != State.CLOSED) {
                 state = newState;
@@ -315,9 +302,7 @@ public final class Journal {
             int bytes = waiting.stream().mapToInt(request -> request.record().bytes()).sum();
             check(bytes == waitingBytes, "%d bytes wait, but %d are counted", bytes, waitingBytes);
             check(bytes <= MAX_WAITING_BYTES, "%d bytes wait, too many for a round", bytes);
-            check(
-                    checkpointRuns || forcing == NO_FORCING,
-                    "logs are being forced, but no checkpoint runs");
+            checkpoints.checkInvariants();
             // Closing empties the journal without waiting for its last round.
             if (start != null && state != State.CLOSED) {
                 checkBlocks();
@@ -339,7 +324,7 @@ public final class Journal {
                 durableEnd,
                 next);
         check(
-                !emptied || (end == first && holders.isEmpty()),
+                !emptied || (end == first && !checkpoints.hasNewHolders()),
                 "the journal counts as empty, but has records");
         check(
                 start.forcedBytes() <= forcedBytes,
@@ -358,12 +343,13 @@ public final class Journal {
             if (state == State.RUNNING && bytes <= MAX_WAITING_BYTES && !full) {
                 waiting.add(request);
                 waitingBytes = bytes;
-                holders.add(holder);
+                checkpoints.added(holder);
                 emptied = false;
                 return true;
             }
         }
-        checkpointIfDue(); // the last one may have lacked space or a file descriptor
+        // The last one may have lacked space or a file descriptor.
+        checkpoints.checkpointIfDue();
         return false;
     }
 
@@ -385,9 +371,7 @@ public final class Journal {
             roundRuns = false;
         }
         flush();
-        forceOneEarly();
-        paceCheckpoint();
-        checkpointIfDue(); // a failed journal is emptied only after its last round
+        checkpoints.afterRound();
     }
 
     private void runRound() {
@@ -412,8 +396,7 @@ public final class Journal {
         }
         synchronized (lock) {
             durableEnd = end;
-            blocksSinceEarlyForce += end - first;
-            roundsSinceEarlyForce++;
+            checkpoints.roundForced(end - first);
             forcedBytes = Math.max(forcedBytes, reached);
         }
         if (fileBytes > ring.fileBytes()) {
@@ -497,97 +480,35 @@ public final class Journal {
     // Checkpoints
 
     /**
-     * Forces the logs in turn, one every few rounds, so that few of their pages are dirty. The
-     * kernel writes such pages back in one burst, and rounds wait behind it.
-     */
-    private void forceOneEarly() {
-        Holder oldest;
-        synchronized (lock) {
-            if (blocksSinceEarlyForce < EARLY_FORCE_BLOCKS
-                    || roundsSinceEarlyForce < EARLY_FORCE_ROUNDS
-                    || holders.isEmpty()) {
-                return;
-            }
-            blocksSinceEarlyForce = 0;
-            roundsSinceEarlyForce = 0;
-            oldest = holders.iterator().next();
-            holders.remove(oldest);
-            holders.add(oldest); // it stays a holder, so that the checkpoint sees a failure
-        }
-        var unused = oldest.force();
-    }
-
-    /**
      * Empties the journal if it still has blocks from before the previous call, because a quiet one
      * would keep copies of deleted records for months. A busy one overwrites them, and is left
      * alone. Call this regularly. Does not block.
      */
     public void eraseOldRecords() {
-        synchronized (lock) {
-            if (state != State.RUNNING || roundRuns || !waiting.isEmpty()) {
-                return;
-            }
-            if (durableEnd < endAtLastErase || durableEnd - endAtLastErase >= start.blocks()) {
-                endAtLastErase = emptied ? Long.MAX_VALUE : durableEnd;
-                return;
-            }
-            state = State.ERASING;
-        }
-        paceCheckpoint();
-        checkpointIfDue();
-    }
-
-    private void checkpointIfDue() {
-        synchronized (lock) {
-            boolean due =
-                    switch (state) {
-                        case RUNNING -> durableEnd - start.first() >= start.blocks() / 2;
-                        case PAUSED, ERASING, FAILED -> !emptied && !roundRuns && waiting.isEmpty();
-                        case NEW, KEPT, CLOSED -> false;
-                    };
-            if (checkpointRuns || !due) {
-                return;
-            }
-            checkpointRuns = true;
-        }
-        executor.execute(this::checkpoint);
-    }
-
-    private void checkpoint() {
-        HolderForcing begun;
-        JournalStart moved;
-        boolean stopped;
-        synchronized (lock) {
-            begun = new HolderForcing(List.copyOf(holders));
-            forcing = begun;
-            holders.clear();
-            moved = new JournalStart(durableEnd, start.blocks(), forcedBytes);
-            stopped = state != State.RUNNING && !roundRuns && waiting.isEmpty();
-        }
-        var unused =
-                begun.done()
-                        .whenCompleteAsync(
-                                (none, failure) -> finishCheckpoint(moved, stopped, failure),
-                                executor);
-        paceCheckpoint();
+        checkpoints.eraseOldRecords();
     }
 
     /**
-     * Lets the checkpoint force its logs in step with the rounds: all of them by the time that
-     * three quarters are used, or at once if the journal has stopped. The caller holds no lock.
+     * State of the journal at one moment.
+     *
+     * @param quiet whether no round runs and no record waits
      */
-    private void paceCheckpoint() {
-        HolderForcing paced;
-        double share;
-        synchronized (lock) {
-            paced = forcing;
-            double used = (double) (durableEnd - start.first()) / start.blocks();
-            share = state == State.RUNNING ? 4 * (used - 0.5) : 1;
-        }
-        paced.forceUpTo(share);
+    record Progress(
+            State state,
+            JournalStart start,
+            long durableEnd,
+            long forcedBytes,
+            boolean quiet,
+            boolean emptied) {}
+
+    /** Returns what checkpoints depend on. The caller holds {@link #lock}. */
+    Progress progress() {
+        return new Progress(
+                state, start, durableEnd, forcedBytes, !roundRuns && waiting.isEmpty(), emptied);
     }
 
-    private void finishCheckpoint(JournalStart moved, boolean stopped, Throwable failure) {
+    /** Acts on the outcome of a checkpoint. Returns whether its blocks were freed. */
+    boolean endCheckpoint(JournalStart moved, boolean stopped, Throwable failure) {
         boolean freed = false;
         synchronized (startLock) {
             if (failure != null) {
@@ -600,13 +521,7 @@ public final class Journal {
                 freed = free(moved, stopped);
             }
         }
-        synchronized (lock) {
-            checkpointRuns = false;
-            forcing = NO_FORCING;
-        }
-        if (freed) {
-            checkpointIfDue();
-        }
+        return freed;
     }
 
     /** Frees the blocks of the logs that were forced. Returns false if that failed. */
@@ -654,7 +569,7 @@ public final class Journal {
             synchronized (lock) {
                 usable = state != State.NEW && state != State.KEPT && state != State.CLOSED;
                 state = State.CLOSED;
-                remaining = Stream.concat(forcing.holders().stream(), holders.stream()).toList();
+                remaining = checkpoints.allHolders();
                 last = start;
             }
             try {
