@@ -112,6 +112,28 @@ class AbortIndexTest {
     }
 
     @Test
+    void theRestOfATrimmedSegmentShowsNoAbortedRecord() throws IOException {
+        AbortHistory history = history(8 << 20, 20);
+        history.write(2); // its transaction spans the new log start
+        for (int i = 0; i < 2; i++) {
+            history.log.appendAsLeader(SampleBatches.batch("k=" + "x".repeat(550_000)), 0);
+        }
+        long startOffset = history.log.logEndOffset();
+        history.write(2);
+        history.write(2);
+        history.alternate(20);
+        history.end(2, 2);
+        history.commitAll();
+        history.log.advanceLogStart(startOffset);
+
+        assertThat(new LogCompactor(history.log, 1 << 10).freeTrimmedSpace()).isTrue();
+
+        assertThat(history.log.segments().get(0).baseOffset()).isEqualTo(startOffset);
+        check(history, false);
+        check(history, true);
+    }
+
+    @Test
     void aRebuildDoesNotGuessWhatADamagedMarkerSaid() throws IOException {
         AbortHistory history = history(LARGE, 20);
         ByteBuffer batch = entryAt(history.log, 0);
