@@ -6,6 +6,7 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.logstore.segment.Room;
 import io.taffrail.model.Clock;
+import io.taffrail.model.cluster.MoveHeadroom;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -62,6 +63,16 @@ public final class DiskReserve {
         }
         roomBytes -= bytes;
         return true;
+    }
+
+    /** Returns whether {@code bytes} leave the {@link MoveHeadroom} free, or that is unknown. */
+    boolean hasRoomForMove(long bytes) {
+        try {
+            return roomBytes() - bytes >= MoveHeadroom.bytes(files.totalBytes(directory));
+        } catch (IOException e) {
+            LOG.debug("cannot read the size of the disk that holds {}", directory, e);
+            return true;
+        }
     }
 
     /** Returns the free bytes above the reserve. Negative if a part of the reserve is in use. */

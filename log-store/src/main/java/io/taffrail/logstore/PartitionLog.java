@@ -441,6 +441,13 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
+     * Returns whether a new replica may copy {@code bytes} and leave room for other logs. Blocks.
+     */
+    public boolean hasRoomForMove(long bytes) {
+        return environment.reserve().hasRoomForMove(bytes);
+    }
+
+    /**
      * Appends entries from the leader, byte for byte, if they continue this log and none is
      * damaged. Does not wait until they are durable.
      *

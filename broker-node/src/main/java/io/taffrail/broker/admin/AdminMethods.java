@@ -6,6 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.internal.v1.SizeServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.forward.ForwardedCalls;
@@ -28,6 +29,7 @@ public final class AdminMethods {
     private final QuorumMethods quorum;
     private final RecordDeletion deletion;
     private final ReassignmentMethods reassignments;
+    private final SizeSurvey sizes;
     private final ElectionMethod elections;
     private final AcceptLossMethod losses;
     private final DecommissionMethod decommission;
@@ -72,9 +74,8 @@ public final class AdminMethods {
                         forwarding,
                         storage,
                         facts);
-        this.reassignments =
-                new ReassignmentMethods(
-                        view, controller, progress, new SizeSurvey(progress, cluster, executor));
+        this.sizes = new SizeSurvey(view, progress, cluster, executor);
+        this.reassignments = new ReassignmentMethods(view, controller, progress, sizes);
         this.access = new AccessMethods(view, controller, facts.security());
         this.quorum = new QuorumMethods(controller);
         this.deletion = new RecordDeletion(view, partitions, forwarding, executor);
@@ -87,6 +88,13 @@ public final class AdminMethods {
         return ServerInterceptors.intercept(
                 MethodDefinitions.service(AdminServiceGrpc.getServiceDescriptor(), definitions()),
                 new ForwardedCalls());
+    }
+
+    /** Returns the service that measures for the active controller. */
+    public ServerServiceDefinition sizeService() {
+        return MethodDefinitions.service(
+                SizeServiceGrpc.getServiceDescriptor(),
+                List.of(unary(SizeServiceGrpc.getMeasureDrainsMethod(), sizes::measureDrains)));
     }
 
     private List<ServerMethodDefinition<?, ?>> definitions() {

@@ -164,6 +164,9 @@ final class ClusterQueries {
             if (report.hasCompactionProblem()) {
                 verdict.addProblems(report.getCompactionProblem());
             }
+            if (report.hasCopyNotice()) {
+                verdict.addNotices(report.getCopyNotice());
+            }
             if (report.hasJournalNotice()) {
                 verdict.addNotices(report.getJournalNotice());
             }
@@ -171,6 +174,7 @@ final class ClusterQueries {
         HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
         AssignmentHealth.lackingReplicas(image).ifPresent(verdict::addProblems);
         AssignmentHealth.stalledMoves(image).ifPresent(verdict::addNotices);
+        AssignmentHealth.throttledRepairs(image).ifPresent(verdict::addNotices);
         return verdict.addAllNotices(HealthNotices.ofRacks(image, facts.controllerIds().get()))
                 .setHealthy(verdict.getProblemsCount() == 0);
     }

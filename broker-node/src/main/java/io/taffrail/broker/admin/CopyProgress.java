@@ -21,15 +21,19 @@ record CopyProgress(long copiedBytes, long remainingBytes) {
         long copied = 0;
         long remaining = 0;
         for (int brokerId : partition.adding()) {
-            long lag =
-                    follower(progress, brokerId)
-                            .map(FollowerProgress::getLagBytes)
-                            .orElse(progress.getLogBytes());
-            long lacks = Math.min(lag, progress.getLogBytes());
+            long lacks = lackingBytes(progress, brokerId);
             remaining += lacks;
             copied += progress.getLogBytes() - lacks;
         }
         return new CopyProgress(copied, remaining);
+    }
+
+    static long lackingBytes(PartitionProgress progress, int brokerId) {
+        long lag =
+                follower(progress, brokerId)
+                        .map(FollowerProgress::getLagBytes)
+                        .orElse(progress.getLogBytes());
+        return Math.min(lag, progress.getLogBytes());
     }
 
     private static Optional<FollowerProgress> follower(PartitionProgress progress, int brokerId) {

@@ -56,6 +56,9 @@ final class DecommissionMethod {
                         .setRemainingReplicaCount(held.size());
         answer.getStuckPartitionsList()
                 .forEach(stuck -> response.addStuckPartitions(PartitionOutcomes.ref(stuck)));
+        if (answer.hasDiskShortage()) {
+            response.setDiskShortage(answer.getDiskShortage());
+        }
         return progress.of(held)
                 .thenApply(
                         reports -> {

@@ -30,6 +30,15 @@ public interface DirectoryReport {
             long freeBytes,
             long reserveBytes,
             long logBytes) {
+        /**
+         * Returns this measurement without the space that the logs have taken since. Otherwise a
+         * plan would count the room of a copy that has just ended as free.
+         */
+        public Directory afterGrowthTo(long presentLogBytes) {
+            long left = Math.max(0, freeBytes - Math.max(0, presentLogBytes - logBytes));
+            return new Directory(id, path, use, totalBytes, left, reserveBytes, presentLogBytes);
+        }
+
         public Directory with(Use other) {
             return new Directory(id, path, other, totalBytes, freeBytes, reserveBytes, logBytes);
         }

@@ -53,6 +53,7 @@ public final class StorageMethod {
     private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
     private final TierHealth tiers;
     private final Supplier<List<HealthProblem>> queueNotices;
+    private final Supplier<Optional<HealthProblem>> copyNotice;
     private final ObjectStore store;
     private final Executor storeThreads;
 
@@ -63,6 +64,7 @@ public final class StorageMethod {
             Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
             TierHealth tiers,
             Supplier<List<HealthProblem>> queueNotices,
+            Supplier<Optional<HealthProblem>> copyNotice,
             ObjectStore store,
             Executor storeThreads) {
         this.brokerId = brokerId;
@@ -71,6 +73,7 @@ public final class StorageMethod {
         this.compactionFailures = compactionFailures;
         this.tiers = tiers;
         this.queueNotices = queueNotices;
+        this.copyNotice = copyNotice;
         this.store = store;
         this.storeThreads = storeThreads;
     }
@@ -160,6 +163,7 @@ public final class StorageMethod {
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         compactionProblem().ifPresent(response::setCompactionProblem);
+        copyNotice.get().ifPresent(response::setCopyNotice);
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")

@@ -7,6 +7,7 @@ import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.NodeFacts;
+import io.taffrail.broker.admin.PausedCopies;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
 import io.taffrail.broker.admin.StorageMethod;
@@ -102,9 +103,14 @@ final class BrokerServices implements AutoCloseable {
                         held.compaction()::failures,
                         held.tiers().health(),
                         queues.reports()::notices,
+                        () ->
+                                PausedCopies.notice(
+                                        links.cluster().image(), setting.brokerId(), disk.latest()),
                         held.store(),
                         setting.threads().downloaders());
-        definitions.add(admin(progress, disk, storage).service());
+        AdminMethods admin = admin(progress, disk, storage);
+        definitions.add(admin.service());
+        definitions.add(admin.sizeService());
         definitions.add(storage.service());
         definitions.addAll(transactions().definitions());
         definitions.add(queues.definition(groups.queues()));
@@ -262,7 +268,7 @@ final class BrokerServices implements AutoCloseable {
                 held.finder(),
                 links.forwarding(),
                 new ProgressReports(setting.brokerId(), links.cluster(), progress, links.peers()),
-                disk,
+                () -> List.of(disk.latest().afterGrowthTo(held.replicas().counts().logBytes())),
                 storage.reports(links.forwarding()),
                 new TierAccess(
                         held.store(),

@@ -474,6 +474,11 @@ final class FollowerReplica implements ReplicationTarget {
             return cut(
                     offered.get().offset()); // the leader's log goes on, so the two diverge there
         }
+        if (entry.adding().contains(environment.brokerId())
+                && !entry.isr().contains(environment.brokerId())
+                && !log.hasRoomForMove(entries.remaining())) {
+            return pause(); // a move must not make this broker refuse the writes of other logs
+        }
         FollowerAppendResult result;
         try {
             result = log.appendAsFollower(entries, run.fromOffset(), run.epochBefore());

@@ -24,6 +24,7 @@ import io.taffrail.api.internal.v1.ProgressServiceGrpc;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ShareServiceGrpc;
+import io.taffrail.api.internal.v1.SizeServiceGrpc;
 import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CommitRequest;
@@ -296,6 +297,7 @@ final class MethodTable {
                         MetadataServiceGrpc.getServiceDescriptor(),
                         PeerServiceGrpc.getServiceDescriptor(),
                         ProgressServiceGrpc.getServiceDescriptor(),
+                        SizeServiceGrpc.getServiceDescriptor(),
                         QuorumServiceGrpc.getServiceDescriptor(),
                         ReplicaServiceGrpc.getServiceDescriptor(),
                         StorageServiceGrpc.getServiceDescriptor(),

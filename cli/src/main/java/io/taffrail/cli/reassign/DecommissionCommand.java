@@ -96,10 +96,6 @@ public final class DecommissionCommand implements Callable<Integer> {
                             .departures()
                             .decommission(brokerId, throttle.bytesPerSecond()),
                     progress);
-            if (!progress.isDone()) {
-                DrainRoom.warnings(brokerId, LeavingBrokers.disks(client.admin(), brokerId))
-                        .forEach(streams.err()::println);
-            }
             if (!noWait) {
                 await(client.admin(), progress, interruption);
             }

@@ -3,6 +3,7 @@ package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.ProgressBar;
 import io.taffrail.client.PartitionRef;
+import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.DecommissionStatus;
 import java.util.List;
 import java.util.Optional;
@@ -88,6 +89,9 @@ final class DecommissionProgress {
         if (isCancelled()) {
             return "the decommissioning of broker " + brokerId + " was cancelled";
         }
+        if (isDone() && status.broker().state() == BrokerSummary.State.FENCED) {
+            return emptyAndDown(brokerId, controller);
+        }
         if (isDone() && controller.isEmpty()) {
             return "broker %1$d is empty. Before you stop it, check with 'taffrail cluster describe' that it is safe to remove. Then run 'taffrail broker unregister %1$d'"
                     .formatted(brokerId);
@@ -103,6 +107,10 @@ final class DecommissionProgress {
         String left =
                 "broker %d still has %d replicas"
                         .formatted(brokerId, status.remainingReplicaCount());
+        if (isStuck() && status.diskShortage().isPresent()) {
+            return "%s that cannot be moved (%s): %s. Free disk space, start more brokers or lower the replication factor: the decommissioning then continues"
+                    .formatted(left, named(status.stuckPartitions()), status.diskShortage().get());
+        }
         if (isStuck()) {
             return left
                     + " that cannot be moved, because too few other brokers are running and have room ("
@@ -110,7 +118,23 @@ final class DecommissionProgress {
                     + "). Start more brokers, free disk space or lower the replication factor: the decommissioning then continues."
                     + " 'taffrail cluster health' names moves that wait for a certain broker or for a leader";
         }
-        return left + "; the decommissioning continues: " + text();
+        return left
+                + "; the decommissioning continues: "
+                + text()
+                + status.diskShortage().map(disks -> "; " + disks).orElse("");
+    }
+
+    private static String emptyAndDown(int brokerId, Optional<Boolean> controller) {
+        String first = "";
+        if (controller.isEmpty()) {
+            first = "check with 'taffrail cluster describe' that it is safe to remove, then ";
+        } else if (controller.get()) {
+            first =
+                    "node %1$d is a controller, so run 'taffrail cluster remove-controller %1$d', then "
+                            .formatted(brokerId);
+        }
+        return "broker %1$d is empty and down: %2$srun 'taffrail broker unregister %1$d'"
+                .formatted(brokerId, first);
     }
 
     private static String named(List<PartitionRef> partitions) {

@@ -5,11 +5,8 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.BrokerSummary;
-import io.taffrail.client.admin.DirectoryDescription;
 import io.taffrail.client.admin.ReassignmentStatus;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 
 /** Questions about decommissionings. They accompany a change, so a failure counts as "none". */
 final class LeavingBrokers {
@@ -30,28 +27,6 @@ final class LeavingBrokers {
                 .map(BrokerSummary::brokerId)
                 .filter(id -> countOff(id, moves) > 0)
                 .toList();
-    }
-
-    /**
-     * Returns the disks of a leaving broker, and of those that can take its replicas, if they run.
-     */
-    static Map<Integer, DirectoryDescription> disks(Admin admin, int leaving) {
-        Map<Integer, DirectoryDescription> disks = new TreeMap<>();
-        try {
-            for (BrokerSummary broker : brokers(admin)) {
-                int id = broker.brokerId();
-                boolean takesPart =
-                        id == leaving || !(broker.decommissioning() || broker.readOnly());
-                if (takesPart && broker.state() == BrokerSummary.State.ACTIVE) {
-                    TaffrailClient.await(admin.describeBroker(id)).directories().stream()
-                            .findFirst()
-                            .ifPresent(disk -> disks.put(id, disk));
-                }
-            }
-            return disks;
-        } catch (TaffrailException e) {
-            return Map.of();
-        }
     }
 
     static long movesOff(Admin admin, int brokerId) {

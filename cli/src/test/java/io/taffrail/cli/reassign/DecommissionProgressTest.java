@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.DecommissionStatus;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
@@ -87,5 +88,41 @@ class DecommissionProgressTest {
         }
         assertThat(progress.hasFailed()).isTrue();
         assertThat(progress.sentence(3, Optional.of(false))).contains("was cancelled");
+    }
+
+    @Test
+    void doesNotAskToStopADeadBroker() {
+        progress.update(new DecommissionStatus(dead(), 0, OptionalLong.empty(), List.of()));
+
+        assertThat(progress.sentence(3, Optional.of(false)))
+                .isEqualTo("broker 3 is empty and down: run 'taffrail broker unregister 3'");
+        assertThat(progress.sentence(3, Optional.of(true)))
+                .contains("remove-controller 3")
+                .doesNotContain("stop");
+        assertThat(progress.sentence(3, Optional.empty()))
+                .contains("cluster describe")
+                .doesNotContain("stop");
+    }
+
+    @Test
+    void namesTheDiskThatIsShort() {
+        String shortage = "the disk of broker 1 has room for 1.0 MB of 2.0 MB";
+        for (int n = 0; n < 20; n++) {
+            progress.update(
+                    new DecommissionStatus(
+                            dead(),
+                            1,
+                            OptionalLong.empty(),
+                            List.of(PartitionRef.of("t", 0)),
+                            Optional.of(shortage)));
+            assertThat(progress.sentence(3, Optional.of(false)))
+                    .contains(shortage)
+                    .doesNotContain("too few");
+        }
+        assertThat(progress.hasFailed()).isTrue();
+    }
+
+    private static BrokerSummary dead() {
+        return new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.FENCED, false, true);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.cluster.DirectoryId;
@@ -125,14 +126,16 @@ public sealed interface Command {
      *
      * @param maxMoves maximum number of such moves in progress
      * @param givenUp brokers for whose new replicas these moves wait no longer
+     * @param sizes measurements that include all earlier moves; ignored below feature level 5
      */
-    record DrainBroker(int brokerId, int maxMoves, List<Integer> givenUp) implements Command {
+    record DrainBroker(int brokerId, int maxMoves, List<Integer> givenUp, Sizes sizes)
+            implements Command {
         public DrainBroker {
             givenUp = List.copyOf(givenUp);
         }
 
         public DrainBroker(int brokerId, int maxMoves) {
-            this(brokerId, maxMoves, List.of());
+            this(brokerId, maxMoves, List.of(), Sizes.NONE);
         }
 
         @Override

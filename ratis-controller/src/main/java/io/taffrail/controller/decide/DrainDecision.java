@@ -3,6 +3,7 @@ package io.taffrail.controller.decide;
 
 import io.taffrail.controller.decide.Command.DrainBroker;
 import io.taffrail.controller.placement.ReplicaPlacer;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
@@ -14,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Decision that moves replicas off a broker, a few at a time. It chooses replicas and targets from
@@ -28,7 +30,7 @@ public final class DrainDecision {
     private DrainDecision(Draft draft, DrainBroker command) {
         this.draft = draft;
         this.command = command;
-        this.placer = new ReplicaPlacer(draft.image());
+        this.placer = new ReplicaPlacer(draft.image(), command.sizes());
     }
 
     static Decision decide(Draft draft, DrainBroker command) {
@@ -59,7 +61,13 @@ public final class DrainDecision {
     private boolean takesATurn(PartitionEntry partition) {
         return partition.removing().contains(command.brokerId())
                 && !(draft.supports(FeatureLevel.ENDING_MOVES)
-                        && MoveObstacles.isStalled(partition, draft.image()));
+                        && isStalled(partition, command, draft.image()));
+    }
+
+    private static boolean isStalled(
+            PartitionEntry partition, DrainBroker command, MetadataImage image) {
+        return MoveObstacles.isStalled(partition, image)
+                || !command.sizes().pausedCopies(partition).isEmpty();
     }
 
     private void move(TopicEntry topic, PartitionEntry partition) {
@@ -87,13 +95,18 @@ public final class DrainDecision {
             return Optional.empty();
         }
         if (partition.removing().contains(leaving)) {
-            return MoveObstacles.awaitedBrokers(partition, image).stream()
-                    .filter(id -> partition.adding().contains(id) && command.givenUp().contains(id))
+            Stream<Integer> givenUp =
+                    MoveObstacles.awaitedBrokers(partition, image).stream()
+                            .filter(
+                                    id ->
+                                            partition.adding().contains(id)
+                                                    && command.givenUp().contains(id));
+            return Stream.concat(givenUp, command.sizes().pausedCopies(partition).stream())
                     .flatMap(id -> replacing(id, partition, placer).stream())
                     .findFirst();
         }
         // Another move that makes progress ends first, so that each can be cancelled on its own.
-        return partition.adding().contains(leaving) || MoveObstacles.isStalled(partition, image)
+        return partition.adding().contains(leaving) || isStalled(partition, command, image)
                 ? replacing(leaving, partition, placer)
                 : Optional.empty();
     }
@@ -115,14 +128,18 @@ public final class DrainDecision {
      * @param mayGiveUp whether the moves to a broker would get another target
      */
     public static List<PartitionEntry> stuck(
-            ControllerState state, int brokerId, int atMost, Predicate<BrokerEntry> mayGiveUp) {
-        ReplicaPlacer placer = new ReplicaPlacer(state.image());
+            ControllerState state,
+            int brokerId,
+            int atMost,
+            Predicate<BrokerEntry> mayGiveUp,
+            Sizes sizes) {
+        ReplicaPlacer placer = new ReplicaPlacer(state.image(), sizes);
         List<Integer> all =
                 state.image().brokers().stream()
                         .filter(mayGiveUp)
                         .map(BrokerEntry::brokerId)
                         .toList();
-        DrainBroker atLast = new DrainBroker(brokerId, atMost, all);
+        DrainBroker atLast = new DrainBroker(brokerId, atMost, all, sizes);
         List<PartitionEntry> stuck = new ArrayList<>();
         for (TopicImage topic : Draft.topics(state.image())) {
             for (PartitionEntry partition : topic.partitions()) {
@@ -141,7 +158,7 @@ public final class DrainDecision {
             DrainBroker command,
             MetadataImage image,
             ReplicaPlacer placer) {
-        boolean rests = !partition.moving() || MoveObstacles.isStalled(partition, image);
+        boolean rests = !partition.moving() || isStalled(partition, command, image);
         return rests && nextTarget(partition, command, image, placer).isEmpty();
     }
 }

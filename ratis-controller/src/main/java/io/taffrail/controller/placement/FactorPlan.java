@@ -27,7 +27,7 @@ public record FactorPlan(List<Assignment> assignments, int addedReplicas) {
      *
      * @param replicationFactor at least 1
      * @param atMost maximum number of partitions to change
-     * @return the plan, or empty if too few brokers take new replicas
+     * @return the plan, or empty if too few brokers take new replicas and have room for them
      */
     public static Optional<FactorPlan> of(
             MetadataImage image, Sizes sizes, TopicImage topic, int replicationFactor, int atMost) {
@@ -36,8 +36,8 @@ public record FactorPlan(List<Assignment> assignments, int addedReplicas) {
                         .filter(each -> each.target().size() != replicationFactor)
                         .limit(atMost)
                         .toList();
-        return new TopicPlacer(image)
-                .resize(topic.topic().topicId(), partitions, replicationFactor, sizes)
+        return new TopicPlacer(image, sizes)
+                .resize(topic.topic().topicId(), partitions, replicationFactor)
                 .map(targets -> withTargets(partitions, targets));
     }
 

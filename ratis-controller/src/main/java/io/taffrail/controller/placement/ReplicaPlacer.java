@@ -35,10 +35,17 @@ public final class ReplicaPlacer {
     private final List<BrokerLoad> takers;
     private final List<BrokerLoad> takersWhenAlive;
     private final MetadataImage image;
+    private final Sizes sizes;
     private Optional<TopicPlacer> byTopic = Optional.empty();
 
     /** Counts the replicas and preferred leaderships that brokers have now. */
     public ReplicaPlacer(MetadataImage image) {
+        this(image, Sizes.NONE);
+    }
+
+    /** Creates a placer whose {@link #replacing} considers disk space. */
+    public ReplicaPlacer(MetadataImage image, Sizes sizes) {
+        this.sizes = sizes;
         this.image = image;
         for (BrokerEntry broker : image.brokers()) {
             brokers.put(broker.brokerId(), new BrokerLoad(broker));
@@ -109,7 +116,7 @@ public final class ReplicaPlacer {
 
     private TopicPlacer byTopic() {
         if (byTopic.isEmpty()) {
-            byTopic = Optional.of(new TopicPlacer(image));
+            byTopic = Optional.of(new TopicPlacer(image, sizes));
         }
         return byTopic.get();
     }

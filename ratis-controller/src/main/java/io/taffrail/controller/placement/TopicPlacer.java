@@ -30,7 +30,9 @@ import java.util.stream.Stream;
 /**
  * Chooser of brokers for the new replicas of a topic. It spreads each partition over the racks, and
  * the topic's replicas, leaders and heirs over the brokers. The load of other topics decides only
- * who gets the remainder. A partition that is being moved counts at its target.
+ * who gets the remainder. A partition that is being moved counts at its target. Where sizes are
+ * known, a replica goes only where it fits, and to a nearly full disk only if the racks or the
+ * other disks leave no choice.
  *
  * <p>Decisions use it from {@link FeatureLevel#TOPIC_SPREAD}, so other results need another level.
  * For one thread and one decision.
@@ -41,12 +43,14 @@ final class TopicPlacer {
     private final MetadataImage image;
     private final Racks racks;
     private final Load cluster = new Load();
+    private final DiskBudget budget;
     private final NavigableSet<Integer> takers = new TreeSet<>();
     private final Collection<List<Integer>> takersByRack;
     private final Collection<List<Integer>> takersWhenAliveByRack;
     private final Map<Drain, List<List<Integer>>> drains = new HashMap<>(); // never iterated
 
-    TopicPlacer(MetadataImage image) {
+    TopicPlacer(MetadataImage image, Sizes sizes) {
+        this.budget = new DiskBudget(sizes, cluster);
         this.image = image;
         this.racks = new Racks(image);
         image.forEachPartition(partition -> cluster.add(partition.target(), 0));
@@ -99,18 +103,15 @@ final class TopicPlacer {
 
     /**
      * Returns the assignments of partitions of a topic with another number of replicas, or empty if
-     * too few brokers take replicas.
+     * too few brokers take replicas and have room.
      */
     Optional<List<List<Integer>>> resize(
-            TopicId topicId, List<PartitionEntry> partitions, int factor, Sizes sizes) {
+            TopicId topicId, List<PartitionEntry> partitions, int factor) {
         Load topic = loadOf(topicId);
-        List<Slot> slots =
-                partitions.stream()
-                        .map(each -> sized(topic, each.target(), sizes.of(each).orElse(0)))
-                        .toList();
+        List<Slot> slots = partitions.stream().map(each -> budget.slot(topic, each)).toList();
         shrink(topic, slots, partitions, factor);
         List<Seat> added = new ArrayList<>();
-        for (Slot slot : slots) {
+        for (Slot slot : largestFirst(slots)) {
             while (slot.brokerIds().size() < factor) {
                 Seat seat = new Seat(slot, slot.brokerIds().size());
                 if (!fill(seat, takersByRack)) {
@@ -124,20 +125,15 @@ final class TopicPlacer {
         return Optional.of(assignments(slots));
     }
 
-    /** Returns a slot, and adds its bytes to the loads, which have only counted it so far. */
-    private Slot sized(Load topic, List<Integer> brokerIds, long bytes) {
-        for (Load load : List.of(topic, cluster)) {
-            load.subtract(brokerIds, 0);
-            load.add(brokerIds, bytes);
-        }
-        return new Slot(topic, cluster, brokerIds, bytes);
+    /** Sorts slots so that small partitions do not take the only room for a large one. */
+    private static List<Slot> largestFirst(List<Slot> slots) {
+        return slots.stream().sorted(Comparator.comparingLong(Slot::bytes).reversed()).toList();
     }
 
     /** Exchanges the added replicas of these partitions until their bytes are even. */
     private void evenOutBytes(List<Slot> grown) {
         NavigableMap<Integer, Room> rooms = new TreeMap<>();
-        takers.forEach(
-                id -> rooms.put(id, new Room(image.broker(id).orElseThrow(), Optional.empty())));
+        takers.forEach(id -> rooms.put(id, budget.room(image.broker(id).orElseThrow())));
         Balance balance = new Balance(racks, cluster, rooms, grown);
         ByteTolerance tolerance = new ByteTolerance(balance);
         new ByteBalancer(
@@ -166,14 +162,21 @@ final class TopicPlacer {
      */
     private List<List<Integer>> plan(Drain drain) {
         Load topic = loadOf(drain.topicId());
-        List<Slot> slots =
-                image.topic(drain.topicId()).orElseThrow().partitions().stream()
-                        .map(each -> new Slot(topic, cluster, each.target(), 0))
-                        .toList();
+        List<Slot> slots = new ArrayList<>();
+        List<Slot> toMove = new ArrayList<>();
+        int from = drain.brokerId();
+        for (PartitionEntry each : image.topic(drain.topicId()).orElseThrow().partitions()) {
+            Slot slot = budget.slot(topic, each);
+            slots.add(slot);
+            // A target that is given up keeps its other replicas, so they need no room elsewhere.
+            if (slot.isOn(from) && (leaves(from) || each.adding().contains(from))) {
+                toMove.add(slot);
+            }
+        }
         List<Seat> replaced = new ArrayList<>();
-        for (Slot slot : slots) {
-            Seat seat = new Seat(slot, slot.brokerIds().indexOf(drain.brokerId()));
-            if (seat.position() >= 0 && fill(seat, takersByRack)) {
+        for (Slot slot : largestFirst(toMove)) {
+            Seat seat = new Seat(slot, slot.brokerIds().indexOf(from));
+            if (fill(seat, takersByRack)) {
                 replaced.add(seat);
             }
         }
@@ -199,27 +202,28 @@ final class TopicPlacer {
 
     /**
      * Gives a seat to the best candidate, and to the lowest id among equals. Returns false if all
-     * have the partition.
+     * have the partition or lack the room.
      */
     private boolean fill(Seat seat, Collection<List<Integer>> candidatesByRack) {
         Slot slot = seat.slot();
         List<Integer> staying = stayingBeside(seat);
-        int[] best = {Integer.MAX_VALUE};
+        long[] best = {Integer.MAX_VALUE};
         for (List<Integer> rack : candidatesByRack) {
             int inRack = racks.inRackOf(rack.get(0), staying);
             if (inRack > best[0]) {
                 continue;
             }
             for (int id : rack) {
-                int[] rank = {
+                long[] rank = {
                     inRack,
+                    budget.excessBytes(slot, id),
                     inRole(slot.topic(), seat, id),
                     inRole(cluster, seat, id),
                     slot.topic().replicas(id),
                     cluster.replicas(id),
                     id
                 };
-                if (Arrays.compare(rank, best) < 0 && !slot.isOn(id)) {
+                if (Arrays.compare(rank, best) < 0 && !slot.isOn(id) && budget.fits(slot, id)) {
                     best = rank;
                 }
             }
@@ -227,7 +231,7 @@ final class TopicPlacer {
         if (best[0] == Integer.MAX_VALUE) {
             return false;
         }
-        slot.put(seat.position(), best[best.length - 1]);
+        slot.put(seat.position(), (int) best[best.length - 1]);
         return true;
     }
 
@@ -255,7 +259,11 @@ final class TopicPlacer {
      * last partitions may all be on the emptiest broker already.
      */
     private void evenOut(Load topic, List<Seat> filled) {
-        levelReplicas(topic, filled, (seat, id) -> !seat.slot().original().contains(id));
+        levelReplicas(
+                topic,
+                filled,
+                (seat, id) ->
+                        !seat.slot().original().contains(id) && budget.fitsWell(seat.slot(), id));
         new LeaderBalancer(cluster, takers)
                 .run(filled.stream().map(Seat::slot).distinct().toList());
     }

@@ -63,7 +63,10 @@ final class MoveCommands {
 
     static Command toModel(DrainBrokerCommand proto) {
         return new Command.DrainBroker(
-                proto.getBrokerId(), proto.getMaxMoves(), proto.getGivenUpBrokerIdsList());
+                proto.getBrokerId(),
+                proto.getMaxMoves(),
+                proto.getGivenUpBrokerIdsList(),
+                SizesTranslator.toModel(proto.getSizesList(), proto.getDisksList()));
     }
 
     static Command toModel(AcceptLossCommand proto) {
@@ -82,6 +85,8 @@ final class MoveCommands {
                 .setBrokerId(command.brokerId())
                 .setMaxMoves(command.maxMoves())
                 .addAllGivenUpBrokerIds(command.givenUp())
+                .addAllSizes(SizesTranslator.topics(command.sizes()))
+                .addAllDisks(SizesTranslator.disks(command.sizes()))
                 .build();
     }
 

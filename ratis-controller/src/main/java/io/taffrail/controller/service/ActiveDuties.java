@@ -110,6 +110,7 @@ final class ActiveDuties {
             log.info("this node is no longer the active controller");
         }
         active = false;
+        upkeep.end();
         sessions.endAll();
     }
 

@@ -11,9 +11,12 @@ import io.taffrail.api.internal.v1.PartitionOutcome;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.DrainDecision;
 import io.taffrail.controller.decide.Reply;
+import io.taffrail.controller.placement.DiskShortage;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.controller.quorum.Applied;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
+import java.util.List;
 
 /** Responses to brokers about the changes that their clients requested. */
 final class AdministerAnswers {
@@ -38,8 +41,11 @@ final class AdministerAnswers {
         }
         if (request.hasDecommissionBroker() && !request.getDecommissionBroker().getCancel()) {
             int brokerId = request.getDecommissionBroker().getBrokerId();
-            DrainDecision.stuck(after, brokerId, MAX_STUCK, upkeep::mayGiveUp)
-                    .forEach(stuck -> response.addStuckPartitions(name(stuck, after)));
+            Sizes sizes = upkeep.latestSizes();
+            List<PartitionEntry> stuck =
+                    DrainDecision.stuck(after, brokerId, MAX_STUCK, upkeep::mayGiveUp, sizes);
+            stuck.forEach(each -> response.addStuckPartitions(name(each, after)));
+            DiskShortage.of(after.image(), sizes, stuck).ifPresent(response::setDiskShortage);
         }
         return response.build();
     }

@@ -2,10 +2,7 @@
 package io.taffrail.controller.service;
 
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.api.TopicIdTranslator;
-import io.taffrail.api.internal.v1.DiskSpace;
 import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
-import io.taffrail.api.internal.v1.TopicSizes;
 import io.taffrail.api.v1.BrokerBytes;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PartitionRef;
@@ -13,25 +10,25 @@ import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.placement.BalancePlan;
+import io.taffrail.controller.placement.DiskShortage;
 import io.taffrail.controller.placement.FactorPlan;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.ratis.SizesTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /**
  * Plans for new assignments that clients ask for. They are made one at a time, because a large one
@@ -81,22 +78,7 @@ final class AssignmentPlans {
     }
 
     private static Sizes sizes(PlanAssignmentsRequest request) {
-        Map<TopicId, Map<Integer, Long>> partitions = new HashMap<>();
-        for (TopicSizes topic : request.getSizesList()) {
-            partitions.put(
-                    TopicIdTranslator.toModel(topic.getTopicId()),
-                    IntStream.range(0, topic.getLogBytesCount())
-                            .filter(partition -> topic.getLogBytes(partition) >= 0)
-                            .boxed()
-                            .collect(Collectors.toMap(partition -> partition, topic::getLogBytes)));
-        }
-        Map<Integer, Sizes.Disk> disks = new HashMap<>();
-        for (DiskSpace disk : request.getDisksList()) {
-            disks.put(
-                    disk.getBrokerId(),
-                    new Sizes.Disk(disk.getTotalBytes(), disk.getUsableBytes()));
-        }
-        return new Sizes(partitions, disks);
+        return SizesTranslator.toModel(request.getSizesList(), request.getDisksList());
     }
 
     private static PlanReassignmentResponse make(
@@ -145,18 +127,22 @@ final class AssignmentPlans {
         TopicImage topic = image.topic(topics.iterator().next()).orElseThrow();
         FactorPlan plan =
                 FactorPlan.of(image, sizes, topic, factor, atMost)
-                        .orElseThrow(() -> StatusTranslator.toException(shortage(factor, image)));
+                        .orElseThrow(
+                                () ->
+                                        StatusTranslator.toException(
+                                                shortage(topic, factor, image, sizes)));
         return response(plan.assignments(), plan.addedReplicas(), image)
                 .setReplicationFactor(factor)
                 .build();
     }
 
     /**
-     * Returns the error for too few brokers. A factor above the number of registered brokers is a
-     * mistake in the request. A factor above the number of available brokers is a temporary
-     * problem.
+     * Returns the error for too few brokers with room. A factor above the number of registered
+     * brokers is a mistake in the request. A factor above the number of available brokers is a
+     * temporary problem.
      */
-    private static LogFailure shortage(int factor, MetadataImage image) {
+    private static LogFailure shortage(
+            TopicImage topic, int factor, MetadataImage image, Sizes sizes) {
         int registered = image.brokers().size();
         if (factor > registered) {
             return LogFailure.of(
@@ -166,10 +152,23 @@ final class AssignmentPlans {
                     .inField("replication_factor");
         }
         int takers = new ReplicaPlacer(image).takers();
+        List<PartitionEntry> growing =
+                topic.partitions().stream().filter(each -> each.target().size() < factor).toList();
+        Optional<String> disks = DiskShortage.of(image, sizes, growing);
+        if (takers >= factor && disks.isPresent()) {
+            // Not DISK_FULL, which clients retry in silence until their timeout.
+            return LogFailure.of(
+                            LogError.INVALID_CONFIG,
+                            "the new replicas do not fit: "
+                                    + disks.get()
+                                    + ". Free disk space or add a broker, then try again")
+                    .inField("replication_factor");
+        }
         return LogFailure.of(
                         LogError.NOT_ENOUGH_REPLICAS,
-                        "%d brokers can take replicas at present, but %d are needed"
-                                .formatted(takers, factor))
+                        "%d brokers can take replicas at present, but %d are needed%s"
+                                .formatted(
+                                        takers, factor, disks.map(text -> ": " + text).orElse("")))
                 .with("in_sync", takers)
                 .with("required", factor);
     }

@@ -6,6 +6,7 @@ import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.MisplacedLeaders;
 import io.taffrail.controller.decide.MoveDecision;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -53,19 +54,22 @@ final class ClusterUpkeep {
 
     private final Proposer proposer;
     private final ReplicaAdmission admission;
+    private final DrainSurvey survey;
     private final SortedMap<Integer, Alive> alive = new TreeMap<>();
     private final SortedMap<Integer, Long> unableSince = new TreeMap<>(); // to take replicas
     private final Set<Integer> givenUpAsFull = new HashSet<>();
     private final Set<Integer> filledBefore = ConcurrentHashMap.newKeySet();
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
     private volatile String lastRefusal = "";
+    private int drainTurn;
     private long nextLook;
     private long nextBalance;
     private Optional<Search> foundNothing = Optional.empty();
 
-    ClusterUpkeep(Proposer proposer, ReplicaAdmission admission) {
+    ClusterUpkeep(Proposer proposer, ReplicaAdmission admission, SizeSource sizes) {
         this.proposer = proposer;
         this.admission = admission;
+        this.survey = new DrainSurvey(sizes);
     }
 
     /**
@@ -74,20 +78,31 @@ final class ClusterUpkeep {
      */
     void begin(long now) {
         alive.clear();
+        survey.reset();
         unableSince.clear();
         nextLook = now;
         nextBalance = now;
     }
 
+    /** Ends the work, because this controller is no longer the active one. */
+    void end() {
+        survey.reset();
+    }
+
+    /** Returns the figures by which replicas were last placed. Any thread. */
+    Sizes latestSizes() {
+        return survey.latest();
+    }
+
     /** Proposes the work that is due. Must be called often. */
     void tick(long now) {
-        if (now - nextLook < 0 || !asked.isDone()) {
+        if ((now - nextLook < 0 && !survey.hasAnswer()) || !asked.isDone()) {
             return;
         }
         nextLook = now + LOOK_EVERY;
         ControllerState state = proposer.state();
         watch(state, now);
-        List<Command> commands = new ArrayList<>(drains(state, now));
+        List<Command> commands = new ArrayList<>();
         if (state.image().moveThrottle().isPresent()
                 && !MoveDecision.areMovesToCome(state.image())) {
             commands.add(new Command.EndMoveThrottle());
@@ -97,6 +112,7 @@ final class ClusterUpkeep {
             commands.addAll(handBacks(state, now));
         }
         commands.removeIf(command -> !changesAnything(state, command));
+        commands.addAll(0, drains(state, now));
         asked =
                 CompletableFuture.allOf(
                                 commands.stream()
@@ -182,14 +198,30 @@ final class ClusterUpkeep {
                 || broker.directories().stream().anyMatch(BrokerEntry.Directory::offline);
     }
 
+    /**
+     * Returns the commands that start moves. Figures serve only one, or two would plan with the
+     * same free space. So leaving brokers take turns.
+     */
     private List<Command> drains(ControllerState state, long now) {
         List<Integer> givenUp = givenUp(state, now);
-        return state.image().brokers().stream()
-                .filter(BrokerEntry::decommissioning)
-                .<Command>map(
-                        broker ->
-                                new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE, givenUp))
-                .toList();
+        Optional<Sizes> sizes = survey.poll(state.image(), now);
+        if (sizes.isEmpty()) {
+            return List.of();
+        }
+        List<Command> drains = new ArrayList<>();
+        for (BrokerEntry broker : state.image().brokers()) {
+            if (broker.decommissioning()) {
+                drains.add(
+                        new Command.DrainBroker(
+                                broker.brokerId(), MOVES_AT_ONCE, givenUp, sizes.get()));
+            }
+        }
+        drains.removeIf(command -> !changesAnything(state, command));
+        if (drains.isEmpty() || sizes.get().disks().isEmpty()) {
+            return drains;
+        }
+        drainTurn = (drainTurn + 1) % drains.size();
+        return List.of(drains.get(drainTurn));
     }
 
     private List<Command> handBacks(ControllerState state, long now) {

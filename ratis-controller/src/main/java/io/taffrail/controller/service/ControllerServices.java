@@ -51,7 +51,7 @@ public final class ControllerServices implements AutoCloseable {
      *
      * @param clock clock for liveness and for the time in commands
      * @param probe distinguishes a broker's process that is gone from a silent one (P6)
-     * @param connections connections to the other controllers
+     * @param connections connections to the other nodes
      * @param topicIds source of random topic ids
      * @param onDeath called once if the member cannot continue
      */
@@ -87,7 +87,7 @@ public final class ControllerServices implements AutoCloseable {
                         executors.probes(),
                         probe,
                         settings.replaceLostDisks());
-        ClusterUpkeep upkeep = new ClusterUpkeep(proposer, admission);
+        ClusterUpkeep upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
         this.duties =
                 new ActiveDuties(
                         quorum, proposer, sessions, upkeep, settings.topicDefaults(), clock);

@@ -4,6 +4,7 @@ package io.taffrail.controller.decide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.controller.decide.Reply.PartitionOutcome;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -341,20 +342,22 @@ class MoveTest {
         }
         decommission(2, false);
         assertThat(history.apply(new Command.DrainBroker(2, 10)).changes()).isEmpty();
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true)).hasSize(1);
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
+                .hasSize(1);
         history.unfence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true)).isEmpty();
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
+                .isEmpty();
         history.apply(new Command.DrainBroker(2, 10));
         assertThat(history.partition().adding()).containsExactly(5);
         history.fence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true))
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
                 .as("the move waits for a dead broker")
                 .hasSize(1);
     }
 
     private void drain(int brokerId, Integer... givenUp) {
         decommission(brokerId, false);
-        history.apply(new Command.DrainBroker(brokerId, 1, List.of(givenUp)));
+        history.apply(new Command.DrainBroker(brokerId, 1, List.of(givenUp), Sizes.NONE));
     }
 
     private void finishCopies() {
@@ -451,7 +454,7 @@ class MoveTest {
         drain(1);
 
         assertThat(history.partition().removing()).containsExactly(1);
-        assertThat(DrainDecision.stuck(history.state(), 1, 10, broker -> true))
+        assertThat(DrainDecision.stuck(history.state(), 1, 10, broker -> true, Sizes.NONE))
                 .extracting(PartitionEntry::topicId)
                 .containsExactly(new TopicId(9, 9));
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -111,7 +112,7 @@ public final class RandomHistory {
             case 6 ->
                     history.apply(
                             new Command.DrainBroker(
-                                    brokerId, 1 + random.nextInt(5), List.of(0, 2, 4)));
+                                    brokerId, 1 + random.nextInt(5), List.of(0, 2, 4), Sizes.NONE));
             case 7 -> history.apply(new Command.EndMoveThrottle());
             case 8, 9 ->
                     withPartition(

@@ -148,7 +148,7 @@ final class Layout {
         List<PartitionEntry> held =
                 partitions().filter(each -> each.target().contains(brokerId)).toList();
         for (int from = 0; from < held.size(); from += 10) {
-            ReplicaPlacer placer = new ReplicaPlacer(image);
+            ReplicaPlacer placer = new ReplicaPlacer(image, new Sizes(sizes, disks));
             for (PartitionEntry each : held.subList(from, Math.min(held.size(), from + 10))) {
                 assign(
                         each.topicId(),

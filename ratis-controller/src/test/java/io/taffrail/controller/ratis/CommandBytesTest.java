@@ -4,13 +4,16 @@ package io.taffrail.controller.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.controller.ratis.CommandCodec.Stamped;
+import io.taffrail.model.TopicId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that the entries of the controllers' log keep their bytes. */
@@ -41,6 +44,20 @@ class CommandBytesTest {
                         SampleCommands.ALL.stream()
                                 .map(command -> new Stamped(command, TIME_MS))
                                 .toList());
+    }
+
+    @Test
+    void aDrainKeepsItsSizes() {
+        Sizes sizes =
+                new Sizes(
+                        Map.of(new TopicId(1, 2), Map.of(1, 0L, 3, 7L)),
+                        Map.of(4, new Sizes.Disk(100, -5, 9)));
+        Command drain = new Command.DrainBroker(7, 50, List.of(2), sizes);
+
+        assertThat(
+                        CommandCodec.decode(
+                                ByteBuffer.wrap(CommandCodec.encode(drain, TIME_MS).toByteArray())))
+                .contains(new Stamped(drain, TIME_MS));
     }
 
     private static String line(Command command) {

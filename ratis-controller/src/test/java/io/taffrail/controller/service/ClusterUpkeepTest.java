@@ -7,19 +7,26 @@ import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
 import io.taffrail.controller.decide.DrainDecision;
+import io.taffrail.controller.placement.DiskShortage;
+import io.taffrail.controller.placement.Sizes;
 import io.taffrail.controller.quorum.Applied;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.testsupport.SimulatedClock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -34,6 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests what the active controller proposes on its own, with a log that commits at once. */
 class ClusterUpkeepTest {
+    private static final long MB = 1_000_000;
     private static final long STEP = Duration.ofMillis(50).toNanos();
 
     private final LocalLog log = new LocalLog();
@@ -44,7 +52,10 @@ class ClusterUpkeepTest {
                     ReplicaLimits.fitting(192 << 20, 64 << 20),
                     new ReportedLimits(),
                     Runnable::run);
-    private final ClusterUpkeep upkeep = new ClusterUpkeep(log, admission);
+    private final ClusterUpkeep upkeep =
+            new ClusterUpkeep(log, admission, (broker, image) -> measure(image));
+    private final Map<Integer, Long> usableMb = new HashMap<>();
+    private boolean silent;
     private long now = -7;
     private int incarnations;
 
@@ -283,7 +294,7 @@ class ClusterUpkeepTest {
         pass(Duration.ofSeconds(1));
         assertThat(partition("a").adding()).containsExactly(3);
         inSync("a", 1, 2, 3);
-        ClusterUpkeep next = new ClusterUpkeep(log, admission);
+        ClusterUpkeep next = new ClusterUpkeep(log, admission, (broker, image) -> measure(image));
         next.begin(now);
         inSync("b", 1, 2, 3);
         next.tick(now);
@@ -347,7 +358,8 @@ class ClusterUpkeepTest {
 
         pass(Duration.ofSeconds(59));
         assertThat(partition("t").adding()).containsExactly(2);
-        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp)).isEmpty();
+        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp, upkeep.latestSizes()))
+                .isEmpty();
         pass(Duration.ofSeconds(2));
         assertThat(partition("t").adding()).containsExactly(3);
     }
@@ -373,7 +385,8 @@ class ClusterUpkeepTest {
         setFull(last, true);
         pass(Duration.ofMinutes(2));
         assertThat(partition("t").adding()).containsExactly(last);
-        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp)).hasSize(1);
+        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp, upkeep.latestSizes()))
+                .hasSize(1);
     }
 
     @Test
@@ -387,6 +400,100 @@ class ClusterUpkeepTest {
         start(2);
         pass(Duration.ofSeconds(1));
         assertThat(log.state.image().moveThrottleInEffect()).hasValue(100);
+    }
+
+    @Test
+    void aDecommissioningStartsOnlyWhatFitsAndContinuesWhenThereIsRoom() {
+        usableMb.putAll(Map.of(2, 15L, 3, 25L));
+        decommissionWithTopics("a", "b");
+        pass(Duration.ofSeconds(5));
+
+        assertThat(partition("a").adding()).containsExactly(3);
+        List<PartitionEntry> stuck =
+                DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp, upkeep.latestSizes());
+        assertThat(stuck).containsExactly(partition("b")).noneMatch(PartitionEntry::moving);
+        assertThat(DiskShortage.of(log.state.image(), upkeep.latestSizes(), stuck).orElseThrow())
+                .startsWith("the disk of broker 2 has room for 5.0 MB of 10.0 MB");
+
+        usableMb.put(2, 20L);
+        pass(Duration.ofSeconds(1));
+        assertThat(partition("b").adding()).containsExactly(2);
+    }
+
+    @Test
+    void twoLeavingBrokersDoNotPlanWithTheSameSpace() {
+        usableMb.put(3, 25L);
+        decommissionWithTopics("a");
+        topic("b", 2);
+        apply(new Command.DecommissionBroker(2, false, OptionalLong.empty()));
+        pass(Duration.ofSeconds(5));
+
+        assertThat(partition("a").moving()).isNotEqualTo(partition("b").moving());
+    }
+
+    @Test
+    void aPausedCopyGetsAnotherTargetOnceOneHasRoom() {
+        usableMb.put(3, 15L);
+        decommissionWithTopics("a");
+        pass(Duration.ofSeconds(1));
+        usableMb.put(2, 5L);
+        pass(Duration.ofSeconds(1));
+        assertThat(partition("a").adding()).containsExactly(2);
+        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp, upkeep.latestSizes()))
+                .hasSize(1);
+
+        usableMb.remove(3);
+        pass(Duration.ofSeconds(1));
+        assertThat(partition("a").adding()).containsExactly(3);
+    }
+
+    @Test
+    void aDecommissioningWaitsForFiguresButNotForEver() {
+        silent = true;
+        decommissionWithTopics("a");
+        pass(Duration.ofSeconds(30));
+        assertThat(partition("a").moving()).isFalse();
+        pass(Duration.ofSeconds(30));
+        assertThat(partition("a").moving()).isTrue();
+    }
+
+    private void decommissionWithTopics(String... names) {
+        apply(new Command.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
+        start(1);
+        start(2);
+        start(3);
+        for (String name : names) {
+            topic(name, 1);
+        }
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
+        upkeep.begin(now);
+    }
+
+    /**
+     * Reports partitions of 10 MB. The disks in {@link #usableMb} have 100 MB, and others are huge.
+     */
+    private CompletableFuture<Sizes> measure(MetadataImage image) {
+        Sizes sizes = new Sizes(new HashMap<>(), new HashMap<>());
+        List<Integer> adding = new ArrayList<>();
+        image.forEachPartition(
+                each -> {
+                    sizes.partitions()
+                            .computeIfAbsent(each.topicId(), id -> new HashMap<>())
+                            .put(each.partition(), 10 * MB);
+                    adding.addAll(each.adding());
+                });
+        for (BrokerEntry broker : image.brokers()) {
+            int id = broker.brokerId();
+            long usable = usableMb.getOrDefault(id, 1_000_000L) * MB;
+            sizes.disks()
+                    .put(
+                            id,
+                            new Sizes.Disk(
+                                    Math.max(usable, 100 * MB),
+                                    usable,
+                                    10 * MB * Collections.frequency(adding, id)));
+        }
+        return silent ? new CompletableFuture<>() : CompletableFuture.completedFuture(sizes);
     }
 
     private void setFull(int brokerId, boolean full) {

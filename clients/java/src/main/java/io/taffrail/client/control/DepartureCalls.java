@@ -11,6 +11,7 @@ import io.taffrail.client.admin.DecommissionStatus;
 import io.taffrail.client.admin.LostDisk;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
@@ -63,7 +64,10 @@ public final class DepartureCalls {
                 answer.hasRemainingBytes()
                         ? OptionalLong.of(answer.getRemainingBytes())
                         : OptionalLong.empty(),
-                answer.getStuckPartitionsList().stream().map(PartitionValues::partition).toList());
+                answer.getStuckPartitionsList().stream().map(PartitionValues::partition).toList(),
+                answer.hasDiskShortage()
+                        ? Optional.of(answer.getDiskShortage())
+                        : Optional.empty());
     }
 
     CompletableFuture<Void> unregister(int brokerId) {

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.cluster;
+
+/**
+ * Space above a disk's reserve that copies for new replicas leave to the broker's other writes.
+ * Replicated decisions depend on these figures.
+ */
+public final class MoveHeadroom {
+    private static final int PARTS_OF_DISK = 20;
+    private static final long MOST_BYTES = 256 << 20;
+
+    private MoveHeadroom() {}
+
+    /** Returns the space at which copies pause, on a disk of this size. */
+    public static long bytes(long totalBytes) {
+        return Math.min(MOST_BYTES, totalBytes / PARTS_OF_DISK);
+    }
+
+    /**
+     * Returns the space that a plan leaves at least. It is more, because logs grow while they move.
+     */
+    public static long plannedBytes(long totalBytes) {
+        return 2 * bytes(totalBytes);
+    }
+
+    /**
+     * Returns whether copies have paused or are about to. They stop a little above the headroom,
+     * when their next entries do not fit.
+     *
+     * @param usableBytes free space above the reserve
+     */
+    public static boolean isReached(long totalBytes, long usableBytes) {
+        return usableBytes < bytes(totalBytes) * 3 / 2;
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.service;
+
+import io.grpc.ManagedChannel;
+import io.grpc.stub.StreamObserver;
+import io.taffrail.api.MetadataTranslator;
+import io.taffrail.api.internal.v1.MeasureDrainsRequest;
+import io.taffrail.api.internal.v1.MeasureDrainsResponse;
+import io.taffrail.api.internal.v1.SizeServiceGrpc;
+import io.taffrail.controller.membership.PeerConnections;
+import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.ratis.SizesTranslator;
+import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.concurrent.CompletableFuture;
+
+/** Source of the sizes that decommissionings need. Thread-safe. */
+@FunctionalInterface
+interface SizeSource {
+    /**
+     * Asks a broker for figures that include the moves of an image. The caller cancels the future
+     * when it has waited long enough.
+     */
+    CompletableFuture<Sizes> measure(BrokerEntry broker, MetadataImage image);
+
+    /** Returns a source that calls the brokers' SizeService. */
+    static SizeSource over(PeerConnections connections) {
+        return (broker, image) ->
+                broker.apiAddress()
+                        .map(address -> call(connections.open(address), image))
+                        .orElseGet(() -> CompletableFuture.completedFuture(Sizes.NONE));
+    }
+
+    private static CompletableFuture<Sizes> call(ManagedChannel channel, MetadataImage image) {
+        CompletableFuture<Sizes> answer = new CompletableFuture<>();
+        var unused = answer.whenComplete((sizes, failure) -> channel.shutdownNow());
+        MeasureDrainsRequest request =
+                MeasureDrainsRequest.newBuilder()
+                        .setVersion(MetadataTranslator.toProto(image.version()))
+                        .build();
+        SizeServiceGrpc.newStub(channel)
+                .measureDrains(
+                        request,
+                        new StreamObserver<>() {
+                            private Sizes sizes = Sizes.NONE;
+
+                            @Override
+                            public void onNext(MeasureDrainsResponse response) {
+                                sizes =
+                                        SizesTranslator.toModel(
+                                                response.getSizesList(), response.getDisksList());
+                            }
+
+                            @Override
+                            public void onError(Throwable failure) {
+                                answer.completeExceptionally(failure);
+                            }
+
+                            @Override
+                            public void onCompleted() {
+                                answer.complete(sizes);
+                            }
+                        });
+        return answer;
+    }
+}
