@@ -5260,6 +5260,7 @@ type DecommissionBrokerResponse struct {
 	RemainingReplicaCount int32                  `protobuf:"varint,2,opt,name=remaining_replica_count,json=remainingReplicaCount,proto3" json:"remaining_replica_count,omitempty"`
 	RemainingBytes        *int64                 `protobuf:"varint,3,opt,name=remaining_bytes,json=remainingBytes,proto3,oneof" json:"remaining_bytes,omitempty"`
 	StuckPartitions       []*PartitionRef        `protobuf:"bytes,4,rep,name=stuck_partitions,json=stuckPartitions,proto3" json:"stuck_partitions,omitempty"`
+	DiskShortage          *string                `protobuf:"bytes,5,opt,name=disk_shortage,json=diskShortage,proto3,oneof" json:"disk_shortage,omitempty"`
 	unknownFields         protoimpl.UnknownFields
 	sizeCache             protoimpl.SizeCache
 }
@@ -5320,6 +5321,13 @@ func (x *DecommissionBrokerResponse) GetStuckPartitions() []*PartitionRef {
 		return x.StuckPartitions
 	}
 	return nil
+}
+
+func (x *DecommissionBrokerResponse) GetDiskShortage() string {
+	if x != nil && x.DiskShortage != nil {
+		return *x.DiskShortage
+	}
+	return ""
 }
 
 type UnregisterBrokerRequest struct {
@@ -7271,13 +7279,15 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x06cancel\x18\x02 \x01(\bR\x06cancel\x12>\n" +
 	"\x19throttle_bytes_per_second\x18\x03 \x01(\x03H\x00R\x16throttleBytesPerSecond\x88\x01\x01\x12#\n" +
 	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnlyB\x1c\n" +
-	"\x1a_throttle_bytes_per_second\"\x90\x02\n" +
+	"\x1a_throttle_bytes_per_second\"\xcc\x02\n" +
 	"\x1aDecommissionBrokerResponse\x122\n" +
 	"\x06broker\x18\x01 \x01(\v2\x1a.taffrail.v1.BrokerSummaryR\x06broker\x126\n" +
 	"\x17remaining_replica_count\x18\x02 \x01(\x05R\x15remainingReplicaCount\x12,\n" +
 	"\x0fremaining_bytes\x18\x03 \x01(\x03H\x00R\x0eremainingBytes\x88\x01\x01\x12D\n" +
-	"\x10stuck_partitions\x18\x04 \x03(\v2\x19.taffrail.v1.PartitionRefR\x0fstuckPartitionsB\x12\n" +
-	"\x10_remaining_bytes\"[\n" +
+	"\x10stuck_partitions\x18\x04 \x03(\v2\x19.taffrail.v1.PartitionRefR\x0fstuckPartitions\x12(\n" +
+	"\rdisk_shortage\x18\x05 \x01(\tH\x01R\fdiskShortage\x88\x01\x01B\x12\n" +
+	"\x10_remaining_bytesB\x10\n" +
+	"\x0e_disk_shortage\"[\n" +
 	"\x17UnregisterBrokerRequest\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x1a\n" +

@@ -971,16 +971,18 @@ class DecommissionBrokerRequest(_message.Message):
     def __init__(self, broker_id: _Optional[int] = ..., cancel: bool = ..., throttle_bytes_per_second: _Optional[int] = ..., validate_only: bool = ...) -> None: ...
 
 class DecommissionBrokerResponse(_message.Message):
-    __slots__ = ("broker", "remaining_replica_count", "remaining_bytes", "stuck_partitions")
+    __slots__ = ("broker", "remaining_replica_count", "remaining_bytes", "stuck_partitions", "disk_shortage")
     BROKER_FIELD_NUMBER: _ClassVar[int]
     REMAINING_REPLICA_COUNT_FIELD_NUMBER: _ClassVar[int]
     REMAINING_BYTES_FIELD_NUMBER: _ClassVar[int]
     STUCK_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    DISK_SHORTAGE_FIELD_NUMBER: _ClassVar[int]
     broker: BrokerSummary
     remaining_replica_count: int
     remaining_bytes: int
     stuck_partitions: _containers.RepeatedCompositeFieldContainer[PartitionRef]
-    def __init__(self, broker: _Optional[_Union[BrokerSummary, _Mapping]] = ..., remaining_replica_count: _Optional[int] = ..., remaining_bytes: _Optional[int] = ..., stuck_partitions: _Optional[_Iterable[_Union[PartitionRef, _Mapping]]] = ...) -> None: ...
+    disk_shortage: str
+    def __init__(self, broker: _Optional[_Union[BrokerSummary, _Mapping]] = ..., remaining_replica_count: _Optional[int] = ..., remaining_bytes: _Optional[int] = ..., stuck_partitions: _Optional[_Iterable[_Union[PartitionRef, _Mapping]]] = ..., disk_shortage: _Optional[str] = ...) -> None: ...
 
 class UnregisterBrokerRequest(_message.Message):
     __slots__ = ("broker_id", "validate_only")
