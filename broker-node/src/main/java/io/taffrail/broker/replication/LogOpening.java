@@ -76,12 +76,12 @@ final class LogOpening {
             }
         } catch (TooManyOpenFilesException e) {
             if (replica.awaitsOpening()) { // a single refusal is no reason for an election
-                replica.health().handOver(environment.brokerId());
+                replica.health().handOver(environment.brokerId(), image);
             }
             replica.failed("this broker has no file descriptor left for its log");
             return false;
         } catch (IOException | RuntimeException | Error e) {
-            failed(replica, e);
+            failed(replica, image, e);
         }
         return true;
     }
@@ -115,7 +115,7 @@ final class LogOpening {
      * Marks a replica whose log cannot be opened. Asks for a repair only if the files are the
      * cause. A lack of memory, for example, does not mean that they are damaged.
      */
-    private void failed(LocalReplica replica, Throwable cause) {
+    private void failed(LocalReplica replica, MetadataImage image, Throwable cause) {
         String why = "its log cannot be opened: " + cause.getMessage();
         boolean isNew = !replica.unavailable().equals(Optional.of(why));
         if (isNew && cause instanceof DiskFullException) {
@@ -130,7 +130,7 @@ final class LogOpening {
         if (cause instanceof NewerFormatException || cause instanceof DamagedFileException) {
             replica.health().report(ReplicaFault.CORRUPT);
         } else {
-            replica.health().handOver(environment.brokerId());
+            replica.health().handOver(environment.brokerId(), image);
         }
     }
 }

@@ -6,6 +6,7 @@ import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -146,15 +147,32 @@ final class ReplicaHealth {
     }
 
     /**
-     * Makes the controller elect another member of the ISR, if this replica should lead and cannot
-     * open its log (P19). The fault is only in the metadata: no repair touches the files, the
-     * opening is repeated, and {@link #caughtUp} withdraws it.
+     * Makes the controller elect another member of ISR or ELR, if this replica should lead and
+     * cannot open its log (P19). The fault is only in the metadata: no repair touches the files,
+     * the opening is repeated, and {@link #caughtUp} withdraws it.
      */
-    synchronized void handOver(int brokerId) {
+    synchronized void handOver(int brokerId, MetadataImage image) {
         PartitionEntry now = entry.get();
-        if (now.isLedBy(brokerId) && now.isr().size() > 1 && !now.hasDamagedLeader()) {
+        if (now.isLedBy(brokerId) && !now.hasDamagedLeader() && hasHeir(now, image)) {
             send(ReplicaFault.CORRUPT);
         }
+    }
+
+    /**
+     * The report costs the leader its own claim, so a member that cannot lead now does not count.
+     */
+    private static boolean hasHeir(PartitionEntry partition, MetadataImage image) {
+        return partition.isr().size() > 1
+                || partition.replicas().stream()
+                        .filter(replica -> partition.elr().contains(replica.brokerId()))
+                        .anyMatch(replica -> canLead(replica, image));
+    }
+
+    private static boolean canLead(ReplicaEntry replica, MetadataImage image) {
+        return !replica.fault().mayLackRecords()
+                && image.broker(replica.brokerId())
+                        .filter(broker -> broker.active() && broker.online(replica.directoryId()))
+                        .isPresent();
     }
 
     /** Repeats the report, because the controller has not recorded the fault, or refused it. */

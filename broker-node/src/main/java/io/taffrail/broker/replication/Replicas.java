@@ -174,6 +174,11 @@ public final class Replicas {
      */
     private void brokersChanged() {
         all().forEach(replica -> replica.leader().ifPresent(LeaderReplica::onBrokersChanged));
+        // A leader without a log may have got a broker to hand over to.
+        all().stream()
+                .filter(LocalReplica::awaitsOpening)
+                .filter(replica -> replica.entry().isLedBy(environment.brokerId()))
+                .forEach(due::add);
     }
 
     /** Applies the changes that led from the last image to {@code image}. */

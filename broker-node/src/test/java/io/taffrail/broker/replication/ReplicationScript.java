@@ -162,6 +162,10 @@ final class ReplicationScript {
         tell(controller.isr(List.of(members)));
     }
 
+    void elr(Integer... members) throws IOException {
+        tell(controller.elr(List.of(members)));
+    }
+
     /** Records the fault of a replica, or that it has none. */
     void records(int id, ReplicaFault fault) throws IOException {
         tell(controller.fault(id, fault));

@@ -93,6 +93,23 @@ class RetriedWorkTest {
         assertThat(follower.reports()).isEmpty();
     }
 
+    @Test
+    void p19ALeaderWhoseLogCannotOpenHandsOverOnceAMemberOfTheElrCanLead() throws IOException {
+        restartWithUnreadableLog();
+        script.powerCut(1);
+        script.recordsFailedDisk(1);
+        script.elect(2, 2);
+        script.elr(1);
+        assertThat(follower.reports()).isEmpty();
+
+        script.start(1);
+        follower.completeMetadata();
+
+        assertThat(follower.reports())
+                .map(ReplicaFaults.Report::fault)
+                .containsExactly(ReplicaFault.CORRUPT);
+    }
+
     private void restartWithUnreadableLog() throws IOException {
         follower.cleanStop();
         follower.disk()

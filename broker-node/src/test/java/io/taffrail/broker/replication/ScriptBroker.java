@@ -280,6 +280,10 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
     /** Does what the upkeep and the metadata thread do from time to time. */
     void tendRepairs() throws IOException {
         replicas.tendRepairs();
+        completeMetadata();
+    }
+
+    void completeMetadata() throws IOException {
         if (!replicas.isComplete()) {
             replicas.complete();
         }

@@ -45,6 +45,7 @@ final class ScriptController {
     private Optional<PossibleLoss> loss = Optional.empty();
     private int minIsr = 2;
     private List<Integer> isr = List.of();
+    private List<Integer> elr = List.of();
     private List<Integer> adding = List.of();
     private long partitionEpoch;
     private long index;
@@ -100,7 +101,7 @@ final class ScriptController {
                 leaderEpoch,
                 partitionEpoch,
                 isr,
-                List.of(),
+                elr,
                 List.of(),
                 minIsr,
                 false,
@@ -153,6 +154,11 @@ final class ScriptController {
 
     List<MetadataChange> isr(List<Integer> members) {
         isr = members;
+        return changed();
+    }
+
+    List<MetadataChange> elr(List<Integer> members) {
+        elr = members;
         return changed();
     }
 
