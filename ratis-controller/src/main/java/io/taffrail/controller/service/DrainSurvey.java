@@ -3,7 +3,6 @@ package io.taffrail.controller.service;
 
 import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
@@ -29,6 +28,7 @@ final class DrainSurvey {
     private long askedAt;
     private int turn;
     private long incomplete; // answers in a row
+    private long unanswered; // questions in a row
     private volatile Sizes latest = Sizes.NONE;
 
     DrainSurvey(SizeSource source) {
@@ -40,6 +40,7 @@ final class DrainSurvey {
         question.ifPresent(open -> open.cancel(false));
         question = Optional.empty();
         incomplete = 0;
+        unanswered = 0;
         latest = Sizes.NONE;
     }
 
@@ -58,9 +59,7 @@ final class DrainSurvey {
     Optional<Sizes> poll(MetadataImage image, long now) {
         List<BrokerEntry> active = image.brokers().stream().filter(BrokerEntry::active).toList();
         List<PartitionEntry> leaving = leaving(image);
-        if (image.featureLevel() < FeatureLevel.ENDING_MOVES
-                || active.isEmpty()
-                || leaving.isEmpty()) {
+        if (active.isEmpty() || leaving.isEmpty()) {
             reset();
             return Optional.of(Sizes.NONE);
         }
@@ -81,13 +80,14 @@ final class DrainSurvey {
                                                 each.leader().isEmpty()
                                                         || sizes.of(each).isPresent());
         incomplete = complete ? 0 : incomplete + 1;
-        if (!complete && incomplete < ATTEMPTS) {
-            return Optional.empty();
-        }
+        unanswered = sizes.disks().isEmpty() ? unanswered + 1 : 0;
         if (incomplete == ATTEMPTS) {
             log.warn(
                     "the decommissioning continues although some sizes are unknown. The brokers {} have reported their free space. Check that all nodes reach each other",
                     sizes.disks().keySet());
+        }
+        if (!complete && (unanswered > 0 ? unanswered : incomplete) < ATTEMPTS) {
+            return Optional.empty();
         }
         latest = sizes;
         return Optional.of(sizes);
