@@ -19,7 +19,7 @@ public interface ClusterMembers {
     boolean serves(ReplicaEntry replica);
 
     /**
-     * Returns whether a broker may join an ISR: it is alive, not about to stop, and not read-only.
+     * Returns whether a broker may join any ISR: it is alive, not about to stop, and not read-only.
      */
     boolean mayJoin(int brokerId);
 

@@ -436,7 +436,10 @@ public class LeaderState {
                 && reached >= epochStartOffset
                 && followers.haveLogStart(List.of(brokerId), logStartOffset)
                 && followers.isCurrent(brokerId)
-                && members.mayJoin(brokerId)
+                && (members.mayJoin(brokerId)
+                        || (hasFullDisk(brokerId)
+                                && partition.needsDespiteFullDisk(brokerId)
+                                && members.featureLevel() >= FeatureLevel.FULL_JOINERS))
                 && partition.replicaOn(brokerId).orElseThrow().fault() == ReplicaFault.NONE
                 && !change.isIneligible(brokerId);
     }

@@ -205,6 +205,17 @@ class LeaderStateTest {
         assertThat(script.proposal().orElseThrow().isr()).hasSize(1);
     }
 
+    /** P10: otherwise nobody could read or trim after a restart of all brokers on full disks. */
+    @Test
+    void aReplicaWithAFullDiskJoinsOnlyWhereTheMinimumNeedsIt() {
+        script.lead(List.of(1, 2), 2, 10, 8).fullDisk(3).open(3, 10);
+        assertThat(script.proposal()).isEmpty();
+        script.changed(List.of(1), 2);
+        assertThat(script.proposal().orElseThrow().isr())
+                .extracting(IsrProposal.Member::brokerId)
+                .containsExactly(1, 3);
+    }
+
     /** Otherwise the replica would join and leave as fast as the controller answers. */
     @Test
     void whoeverLeftForThatDoesNotComeBackForHavingWhatIsCommitted() {

@@ -73,7 +73,8 @@ public record Forecast(OptionalLong records, String sentence) {
                 "topic '%s' would keep only %s. That deletes ".formatted(name, rule(before, after));
         Map<Range, OptionalLong> sizes = new HashMap<>();
         for (PartitionDescription partition : topic.partitions()) {
-            if (partition.offsets().isEmpty()) {
+            // Without a high watermark, the search below would wait until its timeout.
+            if (partition.offsets().filter(known -> known.highWatermark().isPresent()).isEmpty()) {
                 return Optional.of(
                         new Forecast(
                                 OptionalLong.empty(),

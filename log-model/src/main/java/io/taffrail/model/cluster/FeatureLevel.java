@@ -119,6 +119,9 @@ public final class FeatureLevel {
      */
     public static final int FRESH_COPIES = 5;
 
+    /** Level at which a read-only broker may join an ISR that is below its minimum (P10). */
+    public static final int FULL_JOINERS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

@@ -150,6 +150,15 @@ public record PartitionEntry(
         return isr.size() < effectiveMinIsr;
     }
 
+    /**
+     * Returns whether a read-only broker may join the ISR. Below the min ISR, a new leader never
+     * learns its high watermark. Nobody could then read or trim to the end after a restart of all
+     * brokers on full disks (P10).
+     */
+    public boolean needsDespiteFullDisk(int brokerId) {
+        return isUnderMinIsr() && !adding.contains(brokerId);
+    }
+
     /** Returns whether a replica is out of sync; see {@link #isOutOfSync}. */
     public boolean isUnderReplicated() {
         return replicas.stream().anyMatch(this::isOutOfSync);

@@ -8,6 +8,7 @@ import io.taffrail.controller.decide.Reply.ProposalOutcome;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -157,7 +158,7 @@ final class AlterPartitionDecision {
 
     /**
      * Returns whether a broker may be in the ISR. A member that became read-only stays, because it
-     * holds what it acknowledged. A read-only broker may not join.
+     * holds what it acknowledged.
      */
     private boolean mayBeInSync(PartitionEntry partition, IsrMember member) {
         Optional<BrokerEntry> broker =
@@ -169,7 +170,10 @@ final class AlterPartitionDecision {
             return broker.isPresent();
         }
         ReplicaEntry replica = partition.replicaOn(member.brokerId()).orElseThrow();
-        return !broker.get().readOnly()
+        boolean isNeeded =
+                draft.supports(FeatureLevel.FULL_JOINERS)
+                        && partition.needsDespiteFullDisk(member.brokerId());
+        return (isNeeded || !broker.get().readOnly())
                 && broker.get().online(replica.directoryId())
                 && replica.fault() == ReplicaFault.NONE;
     }

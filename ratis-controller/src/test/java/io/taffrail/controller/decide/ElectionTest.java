@@ -274,6 +274,19 @@ class ElectionTest {
         assertLed(OptionalInt.of(2), List.of(1, 2), List.of());
     }
 
+    /** P10. */
+    @Test
+    void aReadOnlyBrokerJoinsOnlyAnIsrBelowItsMinimum() {
+        history.brokers(1, 2, 3).topic(PLAIN, 1, 2, 3);
+        history.apply(readOnly(3));
+        history.propose(history.proposal(history.partition(), 1, 2));
+        assertThat(history.propose(history.proposal(history.partition(), 1, 2, 3)).ineligible())
+                .containsExactly(3);
+        history.propose(history.proposal(history.partition(), 1));
+        assertThat(history.propose(history.proposal(history.partition(), 1, 3)).ineligible())
+                .isEmpty();
+    }
+
     private Command readOnly(int brokerId) {
         return new Command.ChangeBrokerState(
                 brokerId,
