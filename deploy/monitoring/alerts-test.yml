@@ -199,6 +199,20 @@ tests:
         eval_time: 18m
         exp_samples: []
 
+  - name: damage that was repaired before any scrape
+    interval: 15s
+    input_series:
+      - series: taffrail_replicas_recently_damaged{instance="n1:9652"}
+        values: 1x20
+      - series: taffrail_replicas_recently_damaged{instance="n2:9652"}
+        values: 0x20
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailDamageFound", alertstate="firing"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailDamageFound", alertstate="firing", severity="warning", instance="n1:9652"}
+            value: 1
+
   - name: a faulty replica that is not repaired
     interval: 15s
     input_series:

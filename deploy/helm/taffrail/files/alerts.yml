@@ -189,6 +189,19 @@ groups:
             replace-disk NODE`.
           manual: docs/operations.md#taffrailreplicafaulty
 
+      - alert: TaffrailDamageFound
+        expr: taffrail_replicas_recently_damaged > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has found {{ $value }} damaged replicas in the last 24 hours."
+          description: >-
+            The broker repairs them by itself, but the damage may be the first sign of a failing disk.
+          runbook: >-
+            The node's log names the files. Check the disk. If it is failing, replace it, and run `taffrail cluster replace-disk NODE`.
+          manual: docs/operations.md#taffraildamagefound
+
       - alert: TaffrailDiskNotWritable
         expr: taffrail_disk_writable == 0
         for: 1m

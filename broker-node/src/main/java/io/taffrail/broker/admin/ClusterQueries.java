@@ -164,9 +164,7 @@ final class ClusterQueries {
             if (report.hasCompactionProblem()) {
                 verdict.addProblems(report.getCompactionProblem());
             }
-            if (report.hasCopyNotice()) {
-                verdict.addNotices(report.getCopyNotice());
-            }
+            verdict.addAllNotices(report.getDiskNoticesList());
             if (report.hasJournalNotice()) {
                 verdict.addNotices(report.getJournalNotice());
             }

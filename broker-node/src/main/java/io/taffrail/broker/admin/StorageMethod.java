@@ -53,7 +53,7 @@ public final class StorageMethod {
     private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
     private final TierHealth tiers;
     private final Supplier<List<HealthProblem>> queueNotices;
-    private final Supplier<Optional<HealthProblem>> copyNotice;
+    private final Supplier<List<HealthProblem>> diskNotices;
     private final ObjectStore store;
     private final Executor storeThreads;
 
@@ -64,7 +64,7 @@ public final class StorageMethod {
             Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
             TierHealth tiers,
             Supplier<List<HealthProblem>> queueNotices,
-            Supplier<Optional<HealthProblem>> copyNotice,
+            Supplier<List<HealthProblem>> diskNotices,
             ObjectStore store,
             Executor storeThreads) {
         this.brokerId = brokerId;
@@ -73,7 +73,7 @@ public final class StorageMethod {
         this.compactionFailures = compactionFailures;
         this.tiers = tiers;
         this.queueNotices = queueNotices;
-        this.copyNotice = copyNotice;
+        this.diskNotices = diskNotices;
         this.store = store;
         this.storeThreads = storeThreads;
     }
@@ -163,7 +163,7 @@ public final class StorageMethod {
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         compactionProblem().ifPresent(response::setCompactionProblem);
-        copyNotice.get().ifPresent(response::setCopyNotice);
+        response.addAllDiskNotices(diskNotices.get());
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")

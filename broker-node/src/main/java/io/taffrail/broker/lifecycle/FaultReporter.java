@@ -64,6 +64,7 @@ public final class FaultReporter implements ReplicaFaults {
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicInteger outstanding = new AtomicInteger();
     private final AtomicLong fullDiskMetAt;
+    private final RecentDamage recentDamage;
     private volatile long brokerEpoch;
     private volatile boolean directoryOffline;
     private volatile OptionalLong hungSince = OptionalLong.empty();
@@ -85,12 +86,17 @@ public final class FaultReporter implements ReplicaFaults {
         this.timer = timer;
         this.clock = clock;
         this.featureLevel = featureLevel;
+        this.recentDamage = new RecentDamage(brokerId, clock);
         this.fullDiskMetAt = new AtomicLong(clock.nanoTime() - FULL_DISK_OVER_NANOS);
     }
 
     /** Sets the broker epoch for all reports. Called when the broker is registered. */
     public void registered(long epoch) {
         brokerEpoch = epoch;
+    }
+
+    public RecentDamage recentDamage() {
+        return recentDamage;
     }
 
     /** Returns whether the active controller has received every report. */
@@ -136,6 +142,9 @@ public final class FaultReporter implements ReplicaFaults {
             return;
         }
         log(report);
+        if (report.fault() == ReplicaFault.CORRUPT) {
+            recentDamage.found(report.partition());
+        }
         outstanding.incrementAndGet();
         Sending sending = new Sending(numbers.incrementAndGet(), report, onAccepted);
         newest.put(report.partition(), sending);

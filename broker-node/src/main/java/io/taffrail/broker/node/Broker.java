@@ -79,6 +79,7 @@ public final class Broker implements AutoCloseable {
         services = new BrokerServices(setting, links, held, membership.disk(), metrics);
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
+        metrics.watch(held.faults().recentDamage());
         metrics.watch(held.journal());
         metrics.watch(held.tiers());
         metrics.watch(held.compaction());

@@ -4,6 +4,7 @@ package io.taffrail.broker.node;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.NodeFacts;
@@ -40,7 +41,9 @@ import io.taffrail.broker.trace.RequestTraces;
 import io.taffrail.broker.transaction.TransactionService;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** gRPC services of a broker, for clients and other brokers. */
 final class BrokerServices implements AutoCloseable {
@@ -103,9 +106,7 @@ final class BrokerServices implements AutoCloseable {
                         held.compaction()::failures,
                         held.tiers().health(),
                         queues.reports()::notices,
-                        () ->
-                                PausedCopies.notice(
-                                        links.cluster().image(), setting.brokerId(), disk.latest()),
+                        () -> diskNotices(disk),
                         held.store(),
                         setting.threads().downloaders());
         AdminMethods admin = admin(progress, disk, storage);
@@ -258,6 +259,15 @@ final class BrokerServices implements AutoCloseable {
         methods.addAll(fetch.definitions());
         methods.add(new WatchTopicsMethod(links.cluster(), setting.threads().timer()).definition());
         return methods;
+    }
+
+    private List<HealthProblem> diskNotices(DataDirectoryWatch disk) {
+        return Stream.of(
+                        PausedCopies.notice(
+                                links.cluster().image(), setting.brokerId(), disk.latest()),
+                        held.faults().recentDamage().notice())
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     private AdminMethods admin(

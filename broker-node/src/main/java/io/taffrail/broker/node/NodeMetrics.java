@@ -13,6 +13,7 @@ import io.micrometer.core.instrument.Timer;
 import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.fetch.FetchObserver;
 import io.taffrail.broker.forward.Forwarding;
+import io.taffrail.broker.lifecycle.RecentDamage;
 import io.taffrail.broker.produce.ProduceObserver;
 import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.ReplicaCounts;
@@ -185,6 +186,14 @@ public final class NodeMetrics
                 .baseUnit("bytes")
                 .tag("way", way)
                 .register(registry);
+    }
+
+    void watch(RecentDamage damage) {
+        gauge(
+                "taffrail.replicas.recently.damaged",
+                "Replicas that were damaged or unreadable in the last 24 hours, even if they are repaired. A restart resets it",
+                damage,
+                RecentDamage::replicas);
     }
 
     void watch(ProducerLimit producers) {

@@ -30,9 +30,11 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.testsupport.SimulatedClock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -255,6 +257,23 @@ class FaultReporterTest {
         awaitAllReported();
 
         assertThat(accepted).containsExactly("second");
+    }
+
+    @Test
+    void theOperatorSeesRepairedDamageForADay() {
+        SimulatedClock clock = new SimulatedClock();
+        reporter = new FaultReporter(1, channels, timer, clock, () -> featureLevel);
+        report(ReplicaFault.SUSPECT);
+        assertThat(reporter.recentDamage().notice()).isEmpty();
+
+        report(ReplicaFault.CORRUPT);
+        report(ReplicaFault.CORRUPT);
+        report(ReplicaFault.NONE);
+        clock.advance(Duration.ofHours(23));
+        assertThat(reporter.recentDamage().notice().orElseThrow().getSummary())
+                .startsWith("broker 1 has found 1 of its replicas damaged");
+        clock.advance(Duration.ofHours(1));
+        assertThat(reporter.recentDamage().replicas()).isZero();
     }
 
     @Test
