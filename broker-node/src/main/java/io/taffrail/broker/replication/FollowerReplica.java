@@ -126,6 +126,12 @@ final class FollowerReplica implements ReplicationTarget {
                 || log.logEndOffset() >= leaderHighWatermark;
     }
 
+    /** Returns whether a move has added this replica, and it is not in the ISR yet. */
+    boolean isUnfinishedMove() {
+        return entry.adding().contains(environment.brokerId())
+                && !entry.isr().contains(environment.brokerId());
+    }
+
     /**
      * Returns the offset below which the leader may have dropped tombstones, and this replica may
      * do so too (P22).
@@ -474,9 +480,7 @@ final class FollowerReplica implements ReplicationTarget {
             return cut(
                     offered.get().offset()); // the leader's log goes on, so the two diverge there
         }
-        if (entry.adding().contains(environment.brokerId())
-                && !entry.isr().contains(environment.brokerId())
-                && !log.hasRoomForMove(entries.remaining())) {
+        if (isUnfinishedMove() && !log.hasRoomForMove(entries.remaining())) {
             return pause(); // a move must not make this broker refuse the writes of other logs
         }
         FollowerAppendResult result;

@@ -165,12 +165,27 @@ public final class ReplicaCompaction implements AutoCloseable {
                 compact(replica, compactor, log);
             }
             // A tier uploads whole segments, and its local retention frees them.
-            return replica.tier().isPresent() || compactor.freeTrimmedSpace();
+            return replica.tier().isPresent() || freeTrimmedSpace(replica, compactor);
         } catch (DamagedEntryException e) {
             log.scrub(e.expectedOffset(), 0); // confirms and reports the damage
             throw e;
         } finally {
             running = Optional.empty();
+        }
+    }
+
+    private static boolean freeTrimmedSpace(LocalReplica replica, LogCompactor compactor)
+            throws IOException {
+        try {
+            return compactor.freeTrimmedSpace();
+        } catch (DiskFullException e) {
+            if (replica.follower().filter(FollowerReplica::isUnfinishedMove).isEmpty()) {
+                throw e;
+            }
+            // The usual advice, to trim further, would delete records for the sake of a copy.
+            throw new DiskFullException(
+                    "an unfinished copy holds trimmed records, and has no room to shrink. Cancel its move with 'taffrail cluster reassign --cancel', and start it again",
+                    e);
         }
     }
 

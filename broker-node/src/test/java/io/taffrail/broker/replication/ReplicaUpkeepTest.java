@@ -131,6 +131,10 @@ class ReplicaUpkeepTest {
                         false,
                         List.of(),
                         List.of());
+        apply(configs, partition);
+    }
+
+    private void apply(Map<String, String> configs, PartitionEntry partition) throws IOException {
         TopicEntry topic =
                 new TopicEntry(TOPIC, "orders", new TreeMap<>(configs), PartitionerType.MURMUR2, 1);
         replicas.applyImage(
@@ -204,8 +208,7 @@ class ReplicaUpkeepTest {
         becomeIdle();
     }
 
-    @Test
-    void aTrimInsideASegmentFreesItsSpaceOrSaysWhatWould() throws IOException {
+    private void trimWithoutRoom() throws IOException {
         lead(Map.of());
         for (int i = 0; i < 4; i++) {
             append("x".repeat(500_000));
@@ -215,6 +218,51 @@ class ReplicaUpkeepTest {
         disk.setCapacityBytes(totalBytes - disk.usableBytes(directory.path()) + 100_000);
 
         log().advanceLogStart(3);
+    }
+
+    @Test
+    void nobodyIsAdvisedToDeleteRecordsForAnUnfinishedCopy() throws IOException {
+        trimWithoutRoom();
+        List<ReplicaEntry> both =
+                Stream.of(1, BROKER)
+                        .map(
+                                id ->
+                                        new ReplicaEntry(
+                                                id,
+                                                directory.directoryId(),
+                                                true,
+                                                ReplicaFault.NONE,
+                                                9))
+                        .toList();
+        epoch++;
+        apply(
+                Map.of(),
+                new PartitionEntry(
+                        TOPIC,
+                        0,
+                        both,
+                        OptionalInt.of(1),
+                        epoch,
+                        epoch,
+                        List.of(1),
+                        List.of(),
+                        List.of(),
+                        1,
+                        false,
+                        List.of(BROKER),
+                        List.of()));
+        pass(31);
+        assertThat(compaction.failures())
+                .singleElement()
+                .asString()
+                .contains("--cancel")
+                .doesNotContain("A trim before");
+    }
+
+    @Test
+    void aTrimInsideASegmentFreesItsSpaceOrSaysWhatWould() throws IOException {
+        long totalBytes = disk.totalBytes(directory.path());
+        trimWithoutRoom();
         pass(31);
         assertThat(compaction.failures())
                 .singleElement()
