@@ -88,6 +88,10 @@ final class CatCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--from and --max-records must not be negative");
         }
+        return ListedSegments.around(directory.path(), listed -> cat());
+    }
+
+    private int cat() throws IOException {
         ReplayedLog log = directory.existing();
         CommittedBatches committed = new CommittedBatches(log.files());
         try (RecordWriter out = writer()) {

@@ -81,6 +81,10 @@ final class DumpCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--records and --segments cannot be used together");
         }
+        return ListedSegments.around(directory.path(), this::dump);
+    }
+
+    private int dump(ListedSegments listed) throws IOException {
         ReplayedLog replayed = directory.existing();
         LogFiles log = replayed.files();
         long knownEnd = log.knownDurableEndOffset();
@@ -89,8 +93,11 @@ final class DumpCommand implements Callable<Integer> {
                 LogWalk walk = new LogWalk(log, from)) {
             boolean hasGaps = false;
             for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
+                if (Gaps.hidesRecords(step.get(), from, knownEnd)) {
+                    listed.requireUnchanged();
+                    hasGaps = true;
+                }
                 print(step.get(), printer);
-                hasGaps |= Gaps.hidesRecords(step.get(), from, knownEnd);
             }
             if (hasGaps) {
                 problems.add("records are damaged or missing where the output shows it");

@@ -37,7 +37,14 @@ final class VerifyCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        return ListedSegments.around(directory.path(), this::verify);
+    }
+
+    private int verify(ListedSegments listed) throws IOException {
         VerifyReport report = directory.existing().verify();
+        if (!report.isSound()) {
+            listed.requireUnchanged();
+        }
         try {
             print(report);
         } catch (ReaderGoneException e) {
