@@ -121,7 +121,7 @@ final class LossVerdict {
             case LOSS_CAUSE_TORN_TAIL ->
                     "no acknowledged record is lost, unless the disk also changed stored bytes. To end this notice";
             case LOSS_CAUSE_DAMAGED_LOG ->
-                    "readers stop at the damage, and writes may fail"
+                    "readers stop at the damage, and writes may fail. Damage below the log start costs no record, but must be removed too"
                             + others
                             + "the damaged records";
             case LOSS_CAUSE_NO_COMPLETE_REPLICA ->
