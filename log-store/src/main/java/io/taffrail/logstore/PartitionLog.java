@@ -765,6 +765,10 @@ public final class PartitionLog implements AutoCloseable {
         }
     }
 
+    void foundDamage(DamagedEntryException met) throws IOException {
+        reader.foundDamage(met);
+    }
+
     private boolean findsDamage(LogSlice slice) throws IOException {
         return reader.findsDamage(slice);
     }

@@ -55,11 +55,9 @@ final class TrimmedSegment {
             if (e instanceof DamagedEntryException met
                     && met.expectedOffset() < startOffset
                     && isCurrent()) {
-                // No repair comes for deleted records, but the state of the producers needs them.
-                throw new IOException(
-                        "trimmed records are damaged, and keep their space until a trim before offset %d: %s"
-                                .formatted(segment.endOffset(), e.getMessage()),
-                        e);
+                // No reader meets this damage, but the state of the producers needs these records.
+                log.foundDamage(met);
+                return false;
             }
             if (isCurrent()) {
                 throw e;
