@@ -17,6 +17,7 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -119,7 +120,11 @@ final class MemberUpkeep implements Runnable {
 
     private void lookWhetherRemoved() {
         if (member.isBeingRemoved()) {
-            removal.look(member.configuration(), member.apiAddresses().values());
+            removal.look(member.configuration(), member.apiAddresses().values(), 1);
+        } else if (leaders.missing()) {
+            // A single member may have a configuration that was never committed.
+            Collection<HostPort> all = member.apiAddresses().values();
+            removal.look(member.configuration(), all, all.size() / 2 + 1);
         }
     }
 

@@ -280,6 +280,27 @@ class QuorumChangeTest {
         }
     }
 
+    @Test
+    void aControllerThatWasRemovedWhileDownLearnsItAlthoughAStrangerLeads() throws Exception {
+        try (TestQuorum quorum = new TestQuorum(folder, 1, 2, 3)) {
+            quorum.startAll();
+            quorum.awaitReady();
+            int away = another(quorum, quorum.awaitActive());
+            ControllerRef removed = quorum.ref(away);
+            quorum.stop(away);
+            quorum.change(remove(removed));
+            quorum.addNode(4);
+            quorum.start(4);
+            TestQuorum.await(() -> !quorum.node(4).node.clusterId().isEmpty(), "the new one waits");
+            quorum.change(add(quorum.ref(4), quorum.list().get(3).apiAddress().port()));
+            quorum.change(transferTo(4));
+
+            Running back = quorum.start(away);
+            TestQuorum.await(() -> !back.node.clusterId().isEmpty(), "it runs");
+            TestQuorum.await(() -> back.node.clusterId().isEmpty(), "it knows of its removal");
+        }
+    }
+
     /** The log that the new controller copies begins with the first address of the other one. */
     @Test
     void growsFromASingleControllerWhoseAddressChanged() throws Exception {

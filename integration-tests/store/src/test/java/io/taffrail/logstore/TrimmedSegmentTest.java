@@ -2,7 +2,6 @@
 package io.taffrail.logstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.journal.Journal;
@@ -85,11 +84,12 @@ class TrimmedSegmentTest {
     }
 
     @Test
-    void damageAmongDeletedRecordsNamesTheTrimThatHelps() throws IOException {
+    void damageAmongDeletedRecordsIsReportedForARepair() throws IOException {
         writeAndTrim(1);
         disk.flipBit(log.segments().get(0).path(), 1000, 0);
 
-        assertThatThrownBy(this::free).hasMessageContaining("a trim before offset 5");
+        assertThat(free()).isFalse();
+        assertThat(log.damage()).hasSize(1);
         assertThat(disk.list(log.directory())).noneMatch(CompactionSwap::isLeftOver);
     }
 

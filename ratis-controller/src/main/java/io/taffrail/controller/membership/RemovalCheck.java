@@ -6,11 +6,13 @@ import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Check whether the group continues without this member. Raft's leader reports a removal only to a
  * member that stands for election. A member that stopped during its removal never does so after a
- * restart. Without this check it would wait forever for a leader that sends it nothing.
+ * restart. One that was down for all of it may not know the present leader. Without this check it
+ * would wait forever for a leader that sends it nothing.
  */
 public final class RemovalCheck {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
@@ -29,25 +31,33 @@ public final class RemovalCheck {
         this.onRemoved = onRemoved;
     }
 
-    /** Asks the other members, unless it still waits for earlier answers. */
-    public synchronized void look(GroupConfiguration known, Collection<HostPort> others) {
+    /**
+     * Asks the other members, unless it still waits for earlier answers.
+     *
+     * @param witnesses number of them that must continue without this member
+     */
+    public synchronized void look(
+            GroupConfiguration known, Collection<HostPort> others, int witnesses) {
         if (asking) {
             return;
         }
         asking = true;
+        AtomicInteger missing = new AtomicInteger(witnesses);
         CompletableFuture<?>[] answers =
                 others.stream()
-                        .map(other -> ask(other, known))
+                        .map(other -> ask(other, known, missing))
                         .toArray(CompletableFuture<?>[]::new);
         var unused = CompletableFuture.allOf(answers).whenComplete((all, never) -> answered());
     }
 
-    private CompletableFuture<Void> ask(HostPort address, GroupConfiguration known) {
+    private CompletableFuture<Void> ask(
+            HostPort address, GroupConfiguration known, AtomicInteger missing) {
         return Acquaintance.askOnce(connections, address, PATIENCE)
                 .handle(
                         (answer, unreachable) -> {
                             if (answer != null
-                                    && answer.configuration().provesRemoval(self, known)) {
+                                    && answer.configuration().provesRemoval(self, known)
+                                    && missing.decrementAndGet() == 0) {
                                 onRemoved.run();
                             }
                             return null;
