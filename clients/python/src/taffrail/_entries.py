@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Data that the application's threads and the producer's threads pass to each other."""
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TypeAlias
@@ -40,6 +41,7 @@ class Batch:
     size: int = 0
     listeners: list[tuple[int, OnDelivery]] = field(default_factory=list)  # with a record's index
     reported: int = 0  # records whose failure reaches the application without `flush`
+    serial: float = math.inf  # of its first record from `send`
     sealed: bool = False
     awaited: bool = False
     expected_offset: int | None = None
@@ -103,7 +105,7 @@ class Entry:
 
     __slots__ = (
         "batch", "extra", "headers", "index", "key",
-        "partition", "size", "time_ms", "topic", "value",
+        "partition", "serial", "size", "time_ms", "topic", "value",
     )  # fmt: skip
 
     topic: str
@@ -113,6 +115,7 @@ class Entry:
     headers: list[wire.Header] | None
     time_ms: int
     size: int
+    serial: float  # grows with each `send`; infinite for the calls that wait for their result
     extra: Extra | None
     batch: Batch | None  # set by the producer's thread, after the index
     index: int
@@ -124,6 +127,7 @@ class Entry:
         entry = Entry()
         entry.key, entry.value, entry.headers, entry.time_ms, entry.size = record
         entry.topic, entry.partition, entry.extra, entry.batch = topic, partition, extra, None
+        entry.serial = math.inf
         return entry
 
     @property

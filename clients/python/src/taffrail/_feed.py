@@ -165,7 +165,7 @@ class Feed:
                     raise TaffrailError(message, "FAILED_PRECONDITION", "CLIENT_CLOSED")
                 if subscription.stopping:
                     return None
-                if error := subscription.error or self.seeks.refusal:
+                if error := subscription.loss or subscription.error or self.seeks.refusal:
                     raise error
                 if (event := inbox.next_event()) is None:
                     if (found := look(now)) is not None or subscription.over.is_set():
@@ -289,7 +289,7 @@ class Feed:
                 raise ValueError(
                     "commit() would cover unfinished records. process() commits by itself"
                 )
-            if error := subscription.error or self.seeks.refusal:
+            if error := subscription.loss or subscription.error or self.seeks.refusal:
                 raise error
             has_ended = self._is_closed or subscription.over.is_set()
             if has_ended and record is ... and self._inbox.has_stored_all():

@@ -46,14 +46,15 @@ class Inbox:
         self._balanced = self._next_warning = 0.0
         self._is_starved = False
         self._spans: dict[Partition, Span] = {}  # lost grants stay, so that the transaction aborts
-        self._send: Callable[[api.ConsumeRequest], None] = _discard
+        self._stream: Callable[[api.ConsumeRequest], None] = _discard
+        self.on_request: Callable[[api.ConsumeRequest], None] = _discard  # also without a stream
 
     # The stream
 
     def connect(self, send: Callable[[api.ConsumeRequest], None]) -> None:
         """Sends the first request of a stream, which continues after the records that are taken."""
         self.disconnect()  # the rest of a chunk may have been queued since
-        self._send = send
+        self._stream = send
         request = api.ConsumeRequest(open=self._terms, leave=self.leaving)
         partitions = self.partitions.values()
         if self._terms.HasField("reader"):
@@ -67,9 +68,13 @@ class Inbox:
             request.released.extend(each.at(each.processed) for each in partitions if each.released)
         send(request)
 
+    def _send(self, request: api.ConsumeRequest) -> None:
+        self.on_request(request)
+        self._stream(request)
+
     def disconnect(self) -> None:
         """Discards the buffer, because the next stream must confirm the ownership first."""
-        self._send = _discard
+        self._stream = _discard
         for partition in self.partitions.values():
             self.backlog.drop(partition)
             partition.received = partition.consumed = partition.taken
@@ -450,9 +455,9 @@ class Inbox:
         partition.taken = partition.given = partition.processed = partition.received
         partition.failed_attempts = partition.retrying = partition.gap_end_offset = 0
         partition.resting_until = 0
-        if self._send is not _discard:
+        if self._stream is not _discard:
             partition.seeks += 1
-            self._send(api.ConsumeRequest(seek=[partition.at(partition.taken)]))
+        self._send(api.ConsumeRequest(seek=[partition.at(partition.taken)]))
         self._balance([partition])
 
     # Transactions

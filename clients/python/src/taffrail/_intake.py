@@ -130,7 +130,7 @@ class Intake:
 
     def _end(self, entry: Entry, error: TaffrailError | None) -> None:
         """Ends an entry outside of the outbox. If its call raises, no record counts as dropped."""
-        batch = Batch(entry.topic, -1, 0, 0, count=entry.count)
+        batch = Batch(entry.topic, -1, 0, 0, count=entry.count, serial=entry.serial)
         if extra := entry.extra:
             if extra.gate and extra.gate.decide(error):
                 batch.count, extra.on_delivery = 0, None

@@ -12,6 +12,7 @@ from taffrail._consumer_stats import ConsumerStats
 from taffrail._feed import Feed
 from taffrail._inbox import Event
 from taffrail._outage import LOG
+from taffrail._outputs import Outputs
 from taffrail._partition import Partition, TopicPartition
 from taffrail._policy import OnFailure, Policy
 from taffrail._producer import Producer
@@ -40,7 +41,10 @@ class MemberOptions(TypedDict, total=False):
 class Members:
     """Source of a client's feeds. Thread-safe."""
 
-    def __init__(self, connection: Connection, request_timeout: float, client_id: str) -> None:
+    def __init__(
+        self, connection: Connection, producer: Producer, request_timeout: float, client_id: str
+    ) -> None:
+        self._producer = producer
         self._connection = connection
         self._request_timeout = request_timeout
         self._client_id = client_id
@@ -105,7 +109,9 @@ class Members:
         callbacks: Mapping[Event, Callable[[Any], object]],
     ) -> Feed:
         timeout = self._request_timeout
-        subscription = Subscription(self._connection, terms, auto_commit, timeout, set(callbacks))
+        subscription = Subscription(
+            self._connection, Outputs(self._producer), terms, auto_commit, timeout, set(callbacks)
+        )
         return Feed(subscription, callbacks, self._feeds)
 
 

@@ -4,6 +4,7 @@
 import random
 from collections.abc import Callable, Collection, Iterator
 from itertools import takewhile
+from operator import attrgetter
 from typing import NamedTuple
 
 from taffrail import _errors
@@ -21,6 +22,7 @@ from taffrail.v1 import log_service_pb2 as log
 
 BATCH_HEADER_BYTES = 94
 _SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
+_SERIAL = attrgetter("serial")
 _SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
 
@@ -126,6 +128,7 @@ class Outbox:
             total += size
         for batch, own in added.items():
             batch.content = batch.content or Content(own[0].time_ms, own[0].time_ms)
+            batch.serial = min(batch.serial, min(map(_SERIAL, own)))
             encode(own, batch.content)
         self.buffered += total
         self.buffered_records += len(entries)

@@ -4,6 +4,7 @@
 import contextlib
 import math
 import operator
+import weakref
 from collections.abc import Callable, Iterable
 from time import monotonic, time_ns
 from typing import TypedDict
@@ -24,7 +25,7 @@ from taffrail._records import (
     prepare,
     to_bytes,
 )
-from taffrail._sender import Flush, Sender
+from taffrail._sender import Flush, Sender, Witness
 from taffrail._waiting import Process, Signal, Steps
 
 _POLL_SECONDS = 0.25
@@ -51,6 +52,7 @@ class Producer:
     def __init__(self, sender: Sender) -> None:
         self._sender = sender
         self._forks = sender.connection.forks
+        self._watched: set[Entry] = set()  # for which `result` waits
 
     # Records
 
@@ -92,7 +94,7 @@ class Producer:
             extra = Extra(on_delivery, spans) if spans or on_delivery is not None else None
             entry = Entry.of(name, record, partition, extra)
         topic = sender.topics.get(name)
-        sender.spent = spent = sender.spent + entry.size
+        sender.spent = entry.serial = spent = sender.spent + entry.size
         if (
             topic is None
             or topic.gone
@@ -188,13 +190,17 @@ class Producer:
     def result(self, entry: Entry, timeout: float | None) -> Steps[Stored]:
         if timeout is not None and timeout < 0:  # the rest of a deadline that has passed
             timeout = 0
-        batch = yield from self._await(entry, _checks.deadline(timeout))
-        if batch is None:
-            raise TimeoutError("the record is not acknowledged yet, and is still being sent")
-        if error := batch.failure():
-            batch.reported = batch.count
-            raise error
-        return batch.place(entry.index)
+        self._watched.add(entry)
+        try:
+            batch = yield from self._await(entry, _checks.deadline(timeout))
+            if batch is None:
+                raise TimeoutError("the record is not acknowledged yet, and is still being sent")
+            if error := batch.failure():
+                batch.reported = batch.count
+                raise error
+            return batch.place(entry.index)
+        finally:
+            self._watched.discard(entry)
 
     def _await(self, entry: Entry, deadline: float) -> Steps[Batch | None]:
         """Ends the linger of an entry's batch. Returns the batch if it is done in time."""
@@ -241,6 +247,10 @@ class Producer:
 
     def settle(self, deadline: float) -> Steps[bool]:
         """Waits for the records of all earlier calls and their callbacks, at most until a time."""
+        is_done = yield from self._await_records(math.inf, deadline)
+        return is_done and (yield from self.await_callbacks(deadline))
+
+    def _await_records(self, serial: float, deadline: float) -> Steps[bool]:
         flush = Flush()
         with contextlib.suppress(TaffrailError):  # the sender has ended, and with it all records
             if not self._sender.has_ended:
@@ -248,12 +258,12 @@ class Producer:
                 self._sender.hurry()
             yield from self._until(flush.answered, lambda: flush.batches is not None, math.inf)
             for batch in flush.batches or ():
-                if not (yield from self._done(batch, deadline)):
+                if batch.serial <= serial and not (yield from self._done(batch, deadline)):
                     return False
             for entry in flush.entries:
-                if not (yield from self._await(entry, deadline)):
+                if entry.serial <= serial and not (yield from self._await(entry, deadline)):
                     return False
-        return (yield from self.await_callbacks(deadline))
+        return True
 
     def await_callbacks(self, deadline: float) -> Steps[bool]:
         reporter = self._sender.reporter
@@ -263,6 +273,8 @@ class Producer:
     def raise_unseen(self) -> None:
         """Raises the first failure that no result and no callback has reported."""
         batches = [batch for batch in self._sender.unseen[:] if batch.reported < batch.count]
+        for witness in self._sender.live_witnesses():
+            witness.review()
         for batch in batches:
             batch.reported = batch.count
         if batches and (first := batches[0].error):
@@ -282,6 +294,28 @@ class Producer:
             buffered=records,
             buffered_bytes=size,
         )
+
+    # For Outputs
+
+    def add_witness(self, witness: Witness) -> None:
+        self._sender.witnesses.add(weakref.ref(witness, self._sender.witnesses.discard))
+
+    def serial(self) -> int:
+        """Returns the serial of the latest `send`."""
+        return self._sender.spent
+
+    def await_sent(self, serial: int) -> Steps[None]:
+        """Waits for the records up to a serial, and for the callbacks of those that have failed."""
+        sender = self._sender
+        if serial:
+            yield from self._await_records(serial, math.inf)
+            sender.await_turn()
+            reporter, due = sender.reporter, sender.reporter.failures_end
+            yield from self._until(reporter.progress, lambda: reporter.delivered >= due, math.inf)
+
+    def is_seen(self, batch: Batch) -> bool:
+        is_watched = any(entry.batch is batch for entry in self._watched.copy())
+        return is_watched or batch.reported >= batch.count
 
     # The end
 

@@ -36,6 +36,7 @@ class Reporter:
     def __init__(self, on_room: Callable[[], None]) -> None:
         self.posted = 0  # bytes of batches, so far
         self.delivered = 0
+        self.failures_end = 0  # value of `posted` after the latest failed batch
         self.progress = Signal()
         self.is_blocked = False  # a receiver waits for the producer
         self._on_room = on_room
@@ -58,6 +59,8 @@ class Reporter:
 
     def post(self, batch: Batch) -> None:
         self.posted += _weight(batch)
+        if batch.error:
+            self.failures_end = self.posted
         self._batches.append(batch)
         self._work.notify()
 

@@ -4,8 +4,10 @@
 import math
 import threading
 import time
+import weakref
 from collections import deque
 from dataclasses import dataclass, field
+from typing import Protocol
 
 from taffrail import _tracing
 from taffrail._connection import Connection
@@ -24,6 +26,16 @@ _TICK_SECONDS = 0.25
 _GATHER_SECONDS = 0.005  # of the linger, so that a turn serves many records
 _MAX_TURN_BYTES = 1 << 20  # by which callers may run ahead of the thread
 _MAX_UNSEEN_FAILURES = 1_000
+
+
+class Witness(Protocol):
+    """Observer of the failed batches that the application may not see."""
+
+    def on_failed(self, batch: Batch) -> None:
+        """Called under the sender's lock."""
+
+    def review(self) -> None:
+        """Called before `flush` reports failures."""
 
 
 @dataclass
@@ -49,6 +61,7 @@ class Sender:
         self.spent = 0  # bytes, so far. A lost update does no harm beyond the next turn
         self.wanted: dict[Entry, Signal] = {}
         self.flushes: deque[Flush] = deque()
+        self.witnesses: set[weakref.ref[Witness]] = set()
         self.accepting = True
         self.is_open = False  # `connect` has returned
         self.is_exiting = False  # the program ends, so no warning is held back
@@ -106,6 +119,14 @@ class Sender:
     def abandon(self) -> None:
         """Ends the threads after the last record. Called by the garbage collector."""
         self._is_abandoned = True
+
+    def await_turn(self) -> None:
+        """Waits until the batches that are done are also reported. Not for application threads."""
+        with self._lock:
+            pass
+
+    def live_witnesses(self) -> list[Witness]:
+        return [witness for each in self.witnesses.copy() if (witness := each())]
 
     def buffered(self) -> tuple[int, int]:
         """Returns the number and the bytes of accepted records that are not done."""
@@ -230,6 +251,8 @@ class Sender:
                 batch.reported = 0
             if batch.reported < batch.count:
                 self.unseen[_MAX_UNSEEN_FAILURES - 1 :] = [batch]
+                for witness in self.live_witnesses():
+                    witness.on_failed(batch)
         if batch.listeners:
             self.reporter.post(batch)
         self._on_room()

@@ -12,6 +12,7 @@ from taffrail import _checks, _credentials, _errors, _host, _profile
 from taffrail._connection import Connection
 from taffrail._errors import TaffrailError
 from taffrail._members import Controls, Members
+from taffrail._outputs import Outputs
 from taffrail._producer import Producer
 from taffrail._sender import Sender
 from taffrail._settings import Addresses, Options, Settings, Start, start_position
@@ -46,7 +47,9 @@ class Session:
         self.connection = Connection(profile, settings)
         self._sender = Sender(self.connection, settings)
         self.producer = Producer(self._sender)
-        self.members = Members(self.connection, settings.request_timeout, settings.client_id)
+        self.members = Members(
+            self.connection, self.producer, settings.request_timeout, settings.client_id
+        )
         self._writers: set[Writer] = set()
         self._workers: set[Worker] = set()
         self._is_closing = False
@@ -123,7 +126,8 @@ class Session:
         stop: Flag | None,
         is_async: bool,
     ) -> Iterator[Worker]:
-        worker = Worker(self.connection, queue, handler, concurrency, stop, is_async)
+        outputs = Outputs(self.producer)
+        worker = Worker(self.connection, outputs, queue, handler, concurrency, stop, is_async)
         self._workers.add(worker)
         if self._is_closing:
             worker.stop()

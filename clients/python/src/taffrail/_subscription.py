@@ -16,6 +16,7 @@ from taffrail._errors import TaffrailError
 from taffrail._inbox import Commits, Event, Inbox
 from taffrail._latest import Search
 from taffrail._outage import LOG, Outage
+from taffrail._outputs import Outputs, after_outputs, finishes_input
 from taffrail._partition import Partition, Span, TopicPartition
 from taffrail._rack import Rack
 from taffrail._received import ACCEPTED, decode
@@ -41,6 +42,7 @@ class Subscription:
     def __init__(
         self,
         connection: Connection,
+        outputs: Outputs,
         terms: api.ConsumeOpen,
         auto_commit: bool,
         request_timeout: float,
@@ -61,6 +63,9 @@ class Subscription:
         self.request_timeout = request_timeout
         self.lock = threading.RLock()
         self.inbox = Inbox(terms, auto_commit, events)
+        self.inbox.on_request = lambda request: outputs.mark() if finishes_input(request) else None
+        self.loss: TaffrailError | None = None  # of an output. The stream stays, to leave
+        self._outputs = outputs
         self.changed = Signal()
         self.stopping = False
         self.has_joined = False
@@ -126,8 +131,8 @@ class Subscription:
         while True:
             with self.lock:
                 missing = [each for each, to in wanted if to.is_after(each.stored)]
-                if missing and self.error:
-                    raise self.error
+                if missing and (error := self.loss or self.error):
+                    raise error
                 if not any(map(self.inbox.holds, missing)):
                     return not missing
                 if self.over.is_set():
@@ -344,7 +349,7 @@ class Subscription:
                     self.inbox.current.interrupted = True
                 if self.group:
                     self.inbox.lose(partitions, str(error))
-            elif self.inbox.leaving and not self.over.is_set():  # OK confirms every commit
+            elif self.inbox.leaving and not (self.over.is_set() or self.loss):  # OK confirms all
                 for each in partitions:
                     if each.processed.is_after(each.stored):
                         each.stored = each.processed
@@ -361,13 +366,24 @@ class Subscription:
             self.inbox.connect(requests.put)
             self._opened, self._is_answered = time.monotonic(), False
             method = GroupServiceStub(channel).Consume
-            call = self._call = method(iter(requests.get, None), metadata=self.connection.headers)
+            due = after_outputs(requests, self._outputs, self._on_loss)
+            call = self._call = method(due, metadata=self.connection.headers)
         try:
             for response in call:
                 self._on_response(response)
                 yield
         finally:
             requests.put(None)
+
+    def _on_loss(self, error: TaffrailError) -> None:
+        with self.lock:
+            if not self.loss:
+                self.inbox.warnings.append(f"stops: {error}")
+            self.loss, self.last_error = error, str(error)
+            if self.inbox.current:
+                self.inbox.current.interrupted = True
+            self.changed.notify()
+        self._log_warnings()
 
     def _on_response(self, response: api.ConsumeResponse) -> None:
         _checksum.verify(response, self.terms)

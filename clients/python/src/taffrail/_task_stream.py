@@ -11,6 +11,8 @@ from taffrail import _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, Line, backoff
 from taffrail._errors import TaffrailError
 from taffrail._outage import LOG, Outage
+from taffrail._outputs import Outputs
+from taffrail._tasks import failed
 from taffrail._waiting import Signal, block
 from taffrail.v1 import queue_service_pb2 as wire
 from taffrail.v1.queue_service_pb2_grpc import QueueServiceStub
@@ -85,13 +87,15 @@ class TaskStream:
 class Settler:
     """Sender of outcomes: one call at a time, with all that wait. Safe in signal handlers."""
 
-    def __init__(self, connection: Connection, queue: str) -> None:
-        self._connection, self._queue = connection, queue
+    def __init__(self, connection: Connection, outputs: Outputs, queue: str) -> None:
+        self._connection, self._outputs, self._queue = connection, outputs, queue
         self._waiting: collections.deque[wire.SettleRequest] = collections.deque()
         self._changed = Signal()
         self._is_last = False
 
     def add(self, outcome: wire.SettleRequest) -> None:
+        if outcome.done:
+            self._outputs.mark()
         self._waiting.append(outcome)
         self._changed.notify()
 
@@ -106,7 +110,7 @@ class Settler:
             while True:
                 wait, is_last = self._changed.wait(), self._is_last
                 if self._waiting:
-                    self._send(self._take(), line, fail)
+                    self._send(self._take(fail), line, fail)
                 elif is_last:
                     return
                 else:
@@ -114,10 +118,16 @@ class Settler:
         finally:
             line.close()
 
-    def _take(self) -> wire.SettleRequest:
+    def _take(self, fail: Callable[[TaffrailError], None]) -> wire.SettleRequest:
         request = wire.SettleRequest(queue=self._queue)
         for _ in range(len(self._waiting)):
             request.MergeFrom(self._waiting.popleft())
+        if request.done and (loss := self._outputs.wait()):
+            fail(loss)
+            # The attempts count, so that one task cannot end all workers forever.
+            for task_id in list(request.done):
+                request.MergeFrom(failed(task_id, loss))
+            del request.done[:]
         return request
 
     def _send(

@@ -15,6 +15,7 @@ from taffrail import _checks
 from taffrail._calls import SLICE_SECONDS, Call, Work, check_function, perform, perform_async
 from taffrail._connection import Connection
 from taffrail._outage import LOG
+from taffrail._outputs import Outputs
 from taffrail._policy import RetryLater, WrongDelay, find
 from taffrail._task_stream import TICK_SECONDS, Settler, TaskStream
 from taffrail._tasks import Reject, Task, failed, task_of
@@ -40,6 +41,7 @@ class Worker:
     def __init__(
         self,
         connection: Connection,
+        outputs: Outputs,
         queue: str,
         handler: Callable[[Task], object],
         concurrency: int,
@@ -58,7 +60,7 @@ class Worker:
         self.closes_client = False  # at its end, because `close` was called inside it
         self._handler, self._concurrency, self._flag = handler, concurrency, stop
         self._stream = TaskStream(connection, self._queue, concurrency)
-        self._settler = Settler(connection, self._queue)
+        self._settler = Settler(connection, outputs, self._queue)
         self._waiting: collections.deque[wire.Task] = collections.deque()
         self._changed = Signal()
         self._resume = ""

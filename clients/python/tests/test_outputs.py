@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests that an input is finished only after its output is stored."""
+
+import asyncio
+import contextlib
+import itertools
+import threading
+from pathlib import Path
+
+from consumer_case import NODE, ConsumerCase
+
+import taffrail
+import taffrail.aio
+
+
+class OutputsTest(ConsumerCase):
+    """The output topic is compacted, so the broker refuses records without a key."""
+
+    def setUp(self):
+        super().setUp()
+        self.out = f"{self.topic}-out"
+        self.judge.create_topic(self.out, 1, config={"cleanup.policy": "compact"})
+        self.client = taffrail.connect(NODE, linger=80)
+        self.addCleanup(self.close)
+
+    def close(self):
+        with contextlib.suppress(taffrail.TaffrailError):
+            self.client.close()
+
+    def consume(self, **options):
+        return self.client.consume(self.topic, group=self.topic, **options)
+
+    def forward(self, send):
+        with self.consume() as consumer:
+            for record in consumer:
+                send(record)
+                if record.offset == 2:
+                    consumer.stop()
+
+    def test_the_recipe_of_the_manual(self):
+        page = (Path(__file__).parents[3] / "docs/clients.md").read_text()
+        code = page.split("## Read, change and write")[1].split("```")[1].removeprefix("python")
+        for name, own in (
+            ("loud-orders", self.out),
+            ("orders", self.topic),
+            ("upper-case", self.topic),
+        ):
+            code = code.replace(name, own)
+        self.judge.delete_topic(self.out)
+        self.judge.create_topic(self.out, 1)
+        program = threading.Thread(target=exec, args=(code, {"client": self.client}))
+        program.start()
+        with self.judge.read(self.out) as reader:
+            values = [record.value for record in itertools.islice(reader, 3)]
+        self.client.close()
+        program.join()
+        self.assertEqual([b"A", b"B", b"C"], values)
+        self.assert_leaves_at(3)
+
+    def test_the_last_commit_waits_for_the_outputs(self):
+        self.forward(lambda record: self.client.send(self.out, record.value, key=record.value))
+        self.assert_leaves_at(3)
+        self.assertEqual(3, self.client.stats()["sent"])
+
+    def test_a_stopped_loop_commits_nothing_after_an_unseen_failure(self):
+        self.forward(lambda record: self.client.send(self.out, record.value))
+        self.assert_leaves_at(0)
+        self.assertRaises(taffrail.TaffrailError, self.client.close)
+
+    def test_an_unseen_failure_ends_the_loop_but_not_the_next_one(self):
+        with self.assertRaisesRegex(taffrail.TaffrailError, f"{self.out} have failed"):
+            for record in self.consume():
+                self.client.send(self.out, record.value)
+        self.assert_leaves_at(0)
+        self.forward(lambda record: None)
+        self.assert_leaves_at(3)
+
+    def test_an_unseen_failure_ends_concurrent_handlers(self):
+        async def main():
+            client = await taffrail.aio.connect(NODE)
+
+            async def handle(record):
+                await client.send(self.out, record.value)
+
+            with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+                await client.consume(self.topic, group=self.topic).process(handle, concurrency=2)
+            with contextlib.suppress(taffrail.TaffrailError):
+                await client.close()
+
+        asyncio.run(main())
+        self.assert_leaves_at(0)
+
+    def test_a_commit_by_hand_raises(self):
+        with self.consume(auto_commit=False) as consumer:
+            consumer.poll(max_records=3, timeout=50)
+            self.client.send(self.out, "no key")
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", consumer.commit)
+        self.assert_leaves_at(0)
+
+    def test_failures_that_the_program_has_seen_stop_nothing(self):
+        def send(record):
+            callback = (lambda *_: None) if record.offset == 2 else None
+            delivery = self.client.send(self.out, "no key", on_delivery=callback)
+            if record.offset < 2:
+                see = delivery.result if record.offset else self.client.flush
+                self.assertRaises(taffrail.TaffrailError, see)
+
+        self.forward(send)
+        self.assert_leaves_at(3)
+
+    def test_a_task_whose_output_has_failed_runs_again(self):
+        self.judge.create_queue(self.topic, self.topic)
+        with self.assertRaisesRegex(taffrail.TaffrailError, f"{self.out} have failed"):
+            self.client.work(self.topic, lambda task: self.client.send(self.out, "no key"))
+
+        attempts, stop = {}, threading.Event()
+
+        def handle(task):
+            attempts[task.record.offset] = task.attempt
+            if len(attempts) == 3:
+                stop.set()
+
+        self.judge.work(self.topic, handle, stop=stop)
+        self.assertEqual(2, attempts[0])
