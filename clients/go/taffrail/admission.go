@@ -18,7 +18,8 @@ import (
 type submission struct {
 	topic     string
 	size      int
-	awaited   bool // the caller blocks, so the batch does not linger
+	serial    uint64 // counts the calls of SendAsync; 0 for others
+	awaited   bool   // the caller blocks, so the batch does not linger
 	call      func(Stored, error)
 	span      trace.Span // or nil
 	ownBatch  bool       // stored as a whole or not at all
@@ -122,6 +123,10 @@ func (p *producer) buffer(ctx context.Context, s *submission, records []Record) 
 	} else if p.refusing {
 		return nil, errClosed()
 	}
+	if !s.awaited {
+		p.serial++
+		s.serial = p.serial
+	}
 	now := time.Now()
 	if t := p.outbox.topics[s.topic]; t != nil && !t.gone && (len(p.lookups) == 0 || p.lookups[s.topic] == nil) {
 		if refusal := t.refusal(s); refusal == nil {
@@ -191,6 +196,9 @@ func (p *producer) track(b *batch, s *submission, count int) {
 	if first == 0 || (s.awaited && !b.awaited) {
 		p.pending[b] = true
 		p.wakeFor(b)
+	}
+	if b.serial == 0 {
+		b.serial = s.serial
 	}
 	b.awaited = b.awaited || s.awaited
 	b.unobserved = b.unobserved || s.call == nil

@@ -66,10 +66,10 @@ func (s *subscription) awaitStored(ctx context.Context, wanted map[*holding]posi
 				continue
 			}
 			if stored = false; s.inbox.holds(h) {
-				if s.ended {
+				if s.ended || s.isLost {
 					err = cmp.Or(s.err, errConsumerClosed())
 				}
-				return s.ended
+				return err != nil
 			}
 		}
 		return true

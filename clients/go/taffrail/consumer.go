@@ -58,7 +58,7 @@ type Consumer struct {
 // invalid arguments.
 func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerOption) *Consumer {
 	s := newMemberSettings(&pb.Membership{GroupId: group, Topics: slices.Clone(topics), ClientId: c.connection.clientID}, options)
-	sub := newSubscription(c.connection, c.logger.With("group", group), &pb.ConsumeOpen{Membership: s.membership}, !s.manual)
+	sub := newSubscription(c.connection, c.producer.newOutputs(), c.logger.With("group", group), &pb.ConsumeOpen{Membership: s.membership}, !s.manual)
 	sub.inbox.listens = s.listener.revoked != nil
 	return &Consumer{client: c, subscription: sub, settings: s, group: group}
 }
@@ -79,7 +79,7 @@ func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, ha
 	terms := &pb.ConsumeOpen{Reader: &pb.TopicReader{
 		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: slices.Clone(options.Partitions),
 	}}
-	reader := Consumer{client: c, subscription: newSubscription(c.connection, c.logger, terms, false)}
+	reader := Consumer{client: c, subscription: newSubscription(c.connection, c.producer.newOutputs(), c.logger, terms, false)}
 	return reader.Run(ctx, handle)
 }
 

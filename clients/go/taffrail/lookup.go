@@ -106,6 +106,7 @@ func (p *producer) unpark(waiting *parked, failure *Error) {
 		waiting.refusal = failure
 	}
 	close(waiting.left)
+	p.progress.notify()
 	p.wakeLine()
 }
 

@@ -36,6 +36,8 @@ type batch struct {
 	count, size       int
 	sealed            bool
 	awaited           bool
+	serial            uint64 // of its first record from SendAsync, or 0
+	acknowledged      bool
 	unobserved        bool // no caller learns the result of one of its records
 	expectedOffset    *int64
 	sequence          int32

@@ -36,6 +36,9 @@ type producer struct {
 	pending    map[*batch]bool // until they have
 	lookups    map[string]*lookup
 	unobserved *Error // first failure since the last flush that no caller has learnt of
+	serial     uint64 // of the latest SendAsync
+	outputs    map[*outputs]bool
+	progress   signal // for outputs.wait
 	refusing   bool
 	stats      ClientStats
 	watched    bool // the application reads the statistics
@@ -44,7 +47,7 @@ type producer struct {
 func startProducer(c *connection, s settings) *producer {
 	p := &producer{
 		connection: c, logger: s.logger, tracer: globalTracer(), health: health{logger: s.logger, who: "producer"},
-		pending: map[*batch]bool{}, lookups: map[string]*lookup{},
+		pending: map[*batch]bool{}, lookups: map[string]*lookup{}, outputs: map[*outputs]bool{},
 	}
 	p.outbox = newOutbox(s, p.onDone, p.wake)
 	home := &produceStream{link: p.outbox.routes.home}
@@ -58,6 +61,8 @@ func startProducer(c *connection, s settings) *producer {
 func (p *producer) onDone(b *batch) {
 	if p.countBuffered(-b.count, -b.size); b.err == nil {
 		p.stats.Sent += int64(b.count)
+		b.acknowledged = true
+		p.progress.notify()
 	} else {
 		p.stats.Failed += int64(b.count)
 	}
@@ -97,6 +102,9 @@ func (p *producer) hurry() (batches, parked []chan struct{}) {
 func (p *producer) takeUnobserved() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	for each := range p.outputs {
+		each.onFlushed()
+	}
 	err := p.unobserved
 	if p.unobserved = nil; err != nil {
 		return err
@@ -163,9 +171,13 @@ func (p *producer) report() {
 		if b.err != nil && b.unobserved {
 			first := cmp.Or(p.unobserved, b.err)
 			p.unobserved = first.withOutcome(first.MaybeStored || b.err.MaybeStored)
+			for each := range p.outputs {
+				each.onUnseen(b)
+			}
 		}
 		p.occupied -= b.size
 		delete(p.pending, b)
+		p.progress.notify()
 		p.wakeLine()
 		p.mu.Unlock()
 		close(b.done)

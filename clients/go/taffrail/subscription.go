@@ -7,6 +7,7 @@ import (
 	"io"
 	"log/slog"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -25,6 +26,7 @@ const (
 // subscription is a Consume stream that feeds an inbox, and is opened again when it breaks.
 type subscription struct {
 	connection *connection
+	outputs    *outputs
 	logger     *slog.Logger
 	health     health
 	running    sync.WaitGroup
@@ -43,14 +45,16 @@ type subscription struct {
 	closing   bool
 	ended     bool
 	err       *Error
+	isLost    bool // an output has failed, so nothing more is committed
 }
 
-func newSubscription(c *connection, logger *slog.Logger, terms *pb.ConsumeOpen, autoCommit bool) *subscription {
+func newSubscription(c *connection, outputs *outputs, logger *slog.Logger, terms *pb.ConsumeOpen, autoCommit bool) *subscription {
 	terms.Delivery, terms.MaxMessageBytes = pb.Delivery_DELIVERY_BATCHES, maxMessageBytes
 	terms.MaxResponseBytes, terms.MaxUncommittedBytes, terms.Paced = maxResponseBytes, 8<<20, true
 	terms.AcceptCompression, terms.VerifiesChecksums = accepted, true
 	return &subscription{
 		connection: c,
+		outputs:    outputs,
 		logger:     logger,
 		health:     health{logger: logger, who: "consumer"},
 		inbox:      newInbox(terms, autoCommit, rand.Uint64N(1<<52)), // random, to recognise records of other consumers
@@ -66,6 +70,8 @@ func (s *subscription) start() {
 	}
 	ctx, cancel := context.WithCancel(s.connection.life)
 	s.cancel = cancel
+	s.inbox.onFinish = s.outputs.mark
+	context.AfterFunc(ctx, s.outputs.watch())
 	s.running.Go(func() { s.keepStreaming(ctx) })
 	s.running.Go(func() { s.keepTime(ctx) })
 	s.running.Go(func() { s.keepMeasuring(ctx) })
@@ -184,9 +190,9 @@ func (s *subscription) keepStreaming(ctx context.Context) {
 		s.mu.Lock()
 		s.endStream = nil
 		if err == nil || !err.isPassing() || ctx.Err() != nil || (err.Reason == "MEMBER_EXISTS" && !s.hasJoined) {
-			if s.ended = true; err == nil {
+			if s.ended = true; err == nil && !s.isLost {
 				s.inbox.onLeft()
-			} else if ctx.Err() == nil {
+			} else if err != nil && ctx.Err() == nil {
 				s.fail(err)
 			}
 			s.changed.notify()
@@ -265,6 +271,24 @@ func (s *subscription) report(response *pb.ConsumeResponse) {
 	}
 }
 
+// awaitOutputs waits until the requests may be sent. If an output has failed, it removes their positions.
+func (s *subscription) awaitOutputs(ctx context.Context, requests []*pb.ConsumeRequest) {
+	loss := s.outputs.wait(ctx)
+	if loss == nil {
+		return
+	}
+	for _, request := range requests {
+		request.Commits, request.Released, request.Seek = nil, nil, nil
+	}
+	s.update(func(in *inbox) {
+		if !s.isLost {
+			s.isLost = true
+			in.warn("the consumer stops: %s", loss.Message)
+			s.fail(loss)
+		}
+	})
+}
+
 // write sends requests until the stream ends. The reader of the responses learns why.
 func (s *subscription) write(ctx context.Context, stream pb.GroupService_ConsumeClient) {
 	for ctx.Err() == nil {
@@ -272,8 +296,11 @@ func (s *subscription) write(ctx context.Context, stream pb.GroupService_Consume
 		requests, requested := s.inbox.requests, s.requested.wait()
 		s.inbox.requests = nil
 		s.mu.Unlock()
+		if slices.ContainsFunc(requests, finishesInput) {
+			s.awaitOutputs(ctx, requests)
+		}
 		for _, request := range requests {
-			if stream.Send(request) != nil {
+			if ctx.Err() != nil || stream.Send(request) != nil {
 				return
 			}
 		}

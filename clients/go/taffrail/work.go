@@ -84,6 +84,7 @@ type worker struct {
 func (w *worker) run(ctx context.Context, concurrency int) error {
 	defer close(w.ended)
 	defer w.failureLog.flush()
+	defer w.settler.outputs.watch()()
 	defer context.AfterFunc(ctx, func() { w.stop(ctx.Err()) })()
 	streaming, endStream := context.WithCancel(context.Background())
 	var stream, handlers sync.WaitGroup

@@ -83,23 +83,27 @@ func readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRe
 
 // settler reports outcomes: one call at a time, with all that wait. Thread-safe.
 type settler struct {
-	client *Client
-	queue  string
-	fail   func(error)
-	wake   chan struct{}
-	ended  chan struct{}
-	isLast atomic.Bool
-	err    error // of outcomes that were given up
+	client  *Client
+	outputs *outputs
+	queue   string
+	fail    func(error)
+	wake    chan struct{}
+	ended   chan struct{}
+	isLast  atomic.Bool
+	err     error // of outcomes that were given up
 
 	mu      sync.Mutex
 	waiting *pb.SettleRequest // nil if there is none
 }
 
 func newSettler(c *Client, queue string, fail func(error)) *settler {
-	return &settler{client: c, queue: queue, fail: fail, wake: make(chan struct{}, 1), ended: make(chan struct{})}
+	return &settler{client: c, outputs: c.producer.newOutputs(), queue: queue, fail: fail, wake: make(chan struct{}, 1), ended: make(chan struct{})}
 }
 
 func (s *settler) add(outcome *pb.SettleRequest) {
+	if len(outcome.GetDone()) > 0 {
+		s.outputs.mark()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.waiting == nil {
@@ -133,12 +137,29 @@ func (s *settler) run() {
 		s.waiting = nil
 		s.mu.Unlock()
 		if request != nil {
+			s.awaitOutputs(request)
 			s.send(request)
 		} else if isLast {
 			return
 		} else {
 			<-s.wake
 		}
+	}
+}
+
+// awaitOutputs waits until tasks may count as done. If an output has failed, their attempts fail instead,
+// so that one task cannot end all workers forever.
+func (s *settler) awaitOutputs(request *pb.SettleRequest) {
+	if len(request.GetDone()) == 0 {
+		return
+	}
+	if loss := s.outputs.wait(context.Background()); loss != nil { // closing the client fails all records
+		s.err = loss
+		s.fail(loss)
+		for _, id := range request.GetDone() {
+			proto.Merge(request, failedTask(id, loss))
+		}
+		request.Done = nil
 	}
 }
 

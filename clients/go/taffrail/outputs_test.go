@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// withOutput adds a compacted topic, whose broker refuses records without a key.
+func withOutput(t *testing.T) (ctx context.Context, client *Client, topic, out string) {
+	client, topic = withTopic(t, WithLinger(80*time.Second))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	t.Cleanup(cancel)
+	must(0, client.CreateTopic(ctx, NewTopic{Name: topic + "-out", Partitions: 1, Config: map[string]string{"cleanup.policy": "compact"}}))
+	return ctx, client, topic, topic + "-out"
+}
+
+func expectLoss(t *testing.T, err error, out string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), out+" have failed") {
+		t.Errorf("want the failure of the output, got %v", err)
+	}
+}
+
+func stopAtLast(r *Record) error {
+	if r.Offset == 2 {
+		return ErrStop
+	}
+	return nil
+}
+
+func TestTheLastCommitWaitsForTheOutputs(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	must(0, client.Consume(ctx, topic, topic, func(ctx context.Context, r *Record) error {
+		must(0, client.SendAsync(ctx, out, Record{Key: r.Value}, nil))
+		return stopAtLast(r)
+	}))
+	expectLeftAt(t, client, topic, 3)
+	expectEqual(t, client.Stats().Sent, 6)
+}
+
+func TestAnUnseenFailureEndsTheLoopWithoutACommit(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	expectLoss(t, client.Consume(ctx, topic, topic, func(ctx context.Context, _ *Record) error {
+		return client.SendAsync(ctx, out, Record{}, nil)
+	}), out)
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestFailuresThatTheProgramHasSeenStopNothing(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	must(0, client.Consume(ctx, topic, topic, func(ctx context.Context, r *Record) error {
+		if r.Offset == 0 {
+			must(0, client.SendAsync(ctx, out, Record{}, nil))
+			expectEqual(t, client.Flush(ctx) != nil, true)
+		}
+		must(0, client.SendAsync(ctx, out, Record{}, func(Stored, error) {}))
+		return stopAtLast(r)
+	}))
+	expectLeftAt(t, client, topic, 3)
+}
+
+func TestATaskWhoseOutputHasFailedRunsAgain(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	must(0, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic}, Earliest()))
+	expectLoss(t, client.Work(ctx, topic, func(ctx context.Context, _ *Task) error {
+		return client.SendAsync(ctx, out, Record{}, nil)
+	}, 1), out)
+	must(0, client.Work(ctx, topic, func(_ context.Context, task *Task) error {
+		if task.Record.Offset > 0 {
+			return nil
+		}
+		expectEqual(t, task.Attempt, 2)
+		return ErrStop
+	}, 1))
+}
