@@ -118,6 +118,13 @@ export class Admission {
     return all.map((waiting) => waiting.outcome.promise);
   }
 
+  /** Resolves when the present records have left. Unlike `flush`, it does not handle their rejections. */
+  async left(): Promise<void> {
+    for (const [queue, all] of [...this.#queues.values()].map((each) => [each, [...each]] as const)) {
+      for (const waiting of all) while (queue.has(waiting)) await this.room.wait(1_000);
+    }
+  }
+
   /** Fails the records whose time is up. */
   expire(outage: string | null): void {
     const timeoutMs = this.settings.deliveryTimeoutMs;

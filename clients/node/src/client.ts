@@ -218,7 +218,13 @@ export class Client implements AsyncDisposable {
     check.tasks("the concurrency", concurrency);
     check.options(given, { signal: check.signal });
     if (this.#registry.isClosing) throw closed();
-    const worker = new Worker(this.#connection, String(queue), handler, concurrency);
+    const worker = new Worker(
+      this.#connection,
+      this.#producer.newOutputs(),
+      String(queue),
+      handler,
+      concurrency,
+    );
     const ended = worker.run(given?.signal).finally(() => this.#workers.delete(worker));
     this.#workers.set(
       worker,
@@ -256,7 +262,12 @@ export class Client implements AsyncDisposable {
     given: options.AssignmentListener & options.Abortable,
   ): Member {
     this.#requireOpen();
-    const subscription = new Subscription(this.#connection, create(ConsumeOpenSchema, terms), autoCommit);
+    const subscription = new Subscription(
+      this.#connection,
+      this.#producer.newOutputs(),
+      create(ConsumeOpenSchema, terms),
+      autoCommit,
+    );
     const kept = {
       signal: given.signal,
       onAssigned: given.onAssigned?.bind(given),

@@ -10,6 +10,7 @@ import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
 import { Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
 import { Outage } from "./log.js";
 import { Outbox, type OutboxSettings, partitionOf } from "./outbox.js";
+import { type Outputs, UnhandledFailures } from "./outputs.js";
 import type { Stored } from "./records.js";
 import type { Batch, Topic } from "./slots.js";
 import type { ClientStats } from "./stats.js";
@@ -29,6 +30,7 @@ export class Producer {
   readonly #outage: Outage;
   readonly #describing = new Set<string>();
   readonly #streams: Streams;
+  readonly #unhandled = new UnhandledFailures();
   #timer?: NodeJS.Timeout;
   #watch?: NodeJS.Timeout;
   #pumpQueued = false;
@@ -107,7 +109,9 @@ export class Producer {
     return unlessAborted(stored, signal);
   }
 
-  #dropped(topic: string, count: number, { reason, message, maybeStored }: TaffrailError): void {
+  #dropped(topic: string, count: number, error: TaffrailError): void {
+    const { reason, message, maybeStored } = error;
+    this.#unhandled.expect(topic, error);
     this.#failed += count;
     this.connection.lastError = message;
     const which = `records for topic ${topic}${maybeStored ? ", which may be stored" : ""}`;
@@ -186,6 +190,26 @@ export class Producer {
         failures[0],
         failures.some((failure) => failure.maybeStored),
       );
+  }
+
+  /** Returns the outputs of a new consumer or worker, which earlier failures do not concern. */
+  newOutputs(): Outputs {
+    const unhandled = this.#unhandled;
+    const earlier = unhandled.latest;
+    const isBusy = (): boolean => this.#outbox.buffered + this.#admission.records > 0;
+    return {
+      settled: () => (isBusy() ? this.#settled() : unhandled.reported),
+      loss: () => (unhandled.latest === earlier ? undefined : unhandled.latest),
+    };
+  }
+
+  async #settled(): Promise<void> {
+    if (this.#admission.records > 0) {
+      this.hurry();
+      await this.#admission.left();
+    }
+    await Promise.allSettled(this.hurry().map((batch) => batch.stored));
+    await this.#unhandled.reported;
   }
 
   stats(): Omit<ClientStats, "healthy" | "lastError"> {

@@ -14,6 +14,7 @@ import { Delivery } from "./generated/taffrail/v1/log_service_pb.js";
 import { type Holding, isAfter, MAX_RESPONSE_BYTES } from "./holding.js";
 import { Inbox, type Wanted } from "./inbox.js";
 import { type Log, Outage, seconds } from "./log.js";
+import { afterOutputs, type Outputs } from "./outputs.js";
 import { Rack } from "./rack.js";
 import { Seeks } from "./seeks.js";
 import type { Counters } from "./stats.js";
@@ -57,12 +58,14 @@ export class Subscription {
   #silenceMs = 10_000; // until the broker names its session timeout
   #hasJoined = false;
   #hasExpired = false;
+  #loss?: TaffrailError; // of an output, so nothing more is committed
   #ticker?: NodeJS.Timeout;
   #ticked = 0;
   #blocked = { ms: 0, until: -Infinity };
 
   constructor(
     private readonly connection: Connection,
+    private readonly outputs: Outputs,
     terms: ConsumeOpen,
     autoCommit: boolean,
   ) {
@@ -164,7 +167,7 @@ export class Subscription {
     const missing = (): Wanted => wanted.filter(([each, to]) => isAfter(to, each.stored));
     const isDecided = (): boolean => missing().every(([each]) => each.gone);
     const timeoutMs = this.connection.requestTimeoutMs;
-    if (!(await this.until(() => isDecided() || this.hasEnded, timeoutMs))) {
+    if (!(await this.until(() => isDecided() || this.hasEnded || this.#loss !== undefined, timeoutMs))) {
       const message = `the commit was not confirmed within ${timeoutMs} ms`;
       throw new TaffrailError(message, "DEADLINE_EXCEEDED", undefined, {}, true);
     }
@@ -276,7 +279,7 @@ export class Subscription {
       if (error && error.reason !== "RECONNECT") this.counters.lastError = error.message;
       if (!error || !isPassing(error) || (error.reason === "MEMBER_EXISTS" && !this.#hasJoined)) {
         if (error) this.fail(error);
-        else this.inbox.confirmAll();
+        else if (!this.#loss) this.inbox.confirmAll();
         this.isComplete = !error;
         break;
       }
@@ -302,8 +305,16 @@ export class Subscription {
       this.notify();
     });
     this.#stream = stream;
-    this.inbox.connect(send);
+    const sendIfOpen: typeof send = (request) => (this.#stream === stream ? send(request) : undefined);
+    this.inbox.connect(afterOutputs(sendIfOpen, this.outputs, (loss) => this.#onLoss(loss)));
     return ended;
+  }
+
+  #onLoss(loss: TaffrailError): void {
+    if (this.#loss) return;
+    this.#loss = loss;
+    this.counters.lastError = loss.message;
+    this.fail(loss);
   }
 
   #reached(now: number): void {

@@ -12,6 +12,7 @@ import {
   type WorkResponse,
 } from "./generated/taffrail/v1/queue_service_pb.js";
 import { Outage } from "./log.js";
+import type { Outputs } from "./outputs.js";
 
 const TICK_MS = 500;
 /** Half of the lease. Ticks are counted, so that a pause of this process is no silence. */
@@ -76,6 +77,7 @@ export class Settler {
 
   constructor(
     private readonly connection: Connection,
+    private readonly outputs: Outputs,
     private readonly queue: string,
     private readonly fail: (error: TaffrailError) => void,
   ) {}
@@ -94,7 +96,7 @@ export class Settler {
   async #sendAll(): Promise<void> {
     await new Promise(setImmediate); // handlers that end in the same turn share the call
     while (this.#waiting.length > 0) {
-      const all = this.#waiting.splice(0);
+      const all = await this.#afterOutputs(this.#waiting.splice(0));
       await this.#send(
         create(SettleRequestSchema, {
           queue: this.queue,
@@ -107,6 +109,17 @@ export class Settler {
       );
     }
     this.#sending = undefined;
+  }
+
+  /** If an output has failed, so do the attempts. Otherwise one task could end all workers forever. */
+  async #afterOutputs(outcomes: SettleRequest[]): Promise<SettleRequest[]> {
+    if (outcomes.every((each) => each.done.length === 0)) return outcomes;
+    await this.outputs.settled();
+    const loss = this.outputs.loss();
+    if (!loss) return outcomes;
+    this.fail(loss);
+    const retry = outcomes.flatMap((each) => each.done.splice(0)).map((id) => ({ id, error: loss.message }));
+    return [...outcomes, create(SettleRequestSchema, { retry })];
   }
 
   async #send(request: SettleRequest): Promise<void> {

@@ -7,6 +7,7 @@ import { withCauses } from "./errors.js";
 import type { ConsumedRecord as WireRecord } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Task as WireTask, WorkResponse } from "./generated/taffrail/v1/queue_service_pb.js";
 import { summary, withStack } from "./log.js";
+import type { Outputs } from "./outputs.js";
 import { retryLaterIn } from "./policy.js";
 import type { ConsumedRecord } from "./records.js";
 import { onAbort, Signal } from "./waiting.js";
@@ -40,11 +41,12 @@ export class Worker implements TaskListener {
 
   constructor(
     private readonly connection: Connection,
+    outputs: Outputs,
     private readonly queue: string,
     private readonly handler: (task: Task) => unknown,
     private readonly concurrency: number,
   ) {
-    this.#settler = new Settler(connection, queue, (error) => this.#fail(error));
+    this.#settler = new Settler(connection, outputs, queue, (error) => this.#fail(error));
   }
 
   /** True in a handler, which cannot wait for the worker's end. */

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests that an input is finished only after its output is stored, against the node in TAFFRAIL_TEST_NODE.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { connect } from "taffrail";
+import { node, program, scene } from "./support.mjs";
+
+const options = { skip: !node, timeout: 120_000 };
+
+/** Adds a compacted topic, whose broker refuses records without a key. */
+async function withOutput(t) {
+  const made = await scene(t);
+  const out = `${made.topic}-out`;
+  await made.judge.createTopic(out, { partitions: 1, config: { "cleanup.policy": "compact" } });
+  return { ...made, out };
+}
+
+/** Runs a loop whose handler ignores a failing record, and returns the loop's error. */
+async function errorOf(event, out, loop) {
+  const { stdout } = await program(`
+    process.on("${event}", () => {});
+    const client = await connect("${node}");
+    const handle = () => void client.send("${out}", { value: "no key" });
+    await ${loop}.catch((error) => console.log(error.message));
+    await client.close().catch(() => {});`);
+  return stdout;
+}
+
+test("the last commit waits for the outputs, and handled failures stop nothing", options, async (t) => {
+  const { topic, out, committed } = await withOutput(t);
+  const client = await connect(node, { lingerMs: 80_000, warn: () => {} });
+  t.after(() => client.close());
+  const consumer = client.consume(topic, { group: topic });
+  for await (const { value, offset } of consumer) {
+    void client.send(out, { key: value, value });
+    client.send(`${out}-missing`, { value }).catch(() => {});
+    if (offset === 2) consumer.stop();
+  }
+  assert.deepEqual([client.stats().sent, await committed()], [3, 3]);
+});
+
+for (const [event, suffix] of [
+  ["unhandledRejection", ""],
+  ["uncaughtException", "-missing"],
+]) {
+  test(`a listener for ${event} does not hide a failed output`, options, async (t) => {
+    const { topic, out, committed, members } = await withOutput(t);
+    const loop = `client.consume("${topic}", { group: "${topic}" }).process(handle)`;
+    assert.match(await errorOf(event, out + suffix, loop), /is not committed/);
+    assert.deepEqual([await committed(), await members()], [0, 0]);
+  });
+}
+
+test("a task whose output has failed runs again", options, async (t) => {
+  const { judge, topic, out } = await withOutput(t);
+  await judge.createQueue(topic, topic);
+  assert.match(await errorOf("unhandledRejection", out, `client.work("${topic}", handle)`), /have failed/);
+  const stop = new AbortController();
+  const handle = ({ record, attempt }) => void (record.offset === 0 && stop.abort(attempt));
+  await judge.work(topic, handle, 1, { signal: stop.signal });
+  assert.equal(stop.signal.reason, 2);
+});
