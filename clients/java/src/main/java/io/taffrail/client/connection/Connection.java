@@ -20,6 +20,7 @@ public final class Connection implements AutoCloseable {
     private static final Duration IDLE_ANSWER_THREAD = Duration.ofSeconds(10);
 
     private final ClientSettings settings;
+    private final Outputs outputs = new Outputs();
     private final ScheduledExecutorService timer;
     private final ExecutorService answers;
     private final BrokerChannels channels;
@@ -52,6 +53,10 @@ public final class Connection implements AutoCloseable {
 
     public ClientSettings settings() {
         return settings;
+    }
+
+    public Outputs outputs() {
+        return outputs;
     }
 
     public BrokerChannels channels() {

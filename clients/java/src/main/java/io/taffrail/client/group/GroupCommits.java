@@ -140,6 +140,12 @@ final class GroupCommits {
 
     /** Commits these positions, independently of other requests. */
     CompletableFuture<Void> commit(List<GrantedPosition> all) {
+        return all.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : membership.afterOutputs().thenCompose(unused -> send(all));
+    }
+
+    private CompletableFuture<Void> send(List<GrantedPosition> all) {
         if (all.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -161,7 +167,7 @@ final class GroupCommits {
                             var refusal = apply(positions, response);
                             return refusal.isPresent()
                                     ? CompletableFuture.failedFuture(refusal.get())
-                                    : commit(all.subList(count, all.size()));
+                                    : send(all.subList(count, all.size()));
                         });
     }
 

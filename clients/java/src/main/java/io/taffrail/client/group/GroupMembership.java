@@ -14,6 +14,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
@@ -85,6 +86,7 @@ final class GroupMembership {
     private final Membership terms;
     private final boolean announcesRevocations;
     private final Runnable onChange;
+    private final Outputs.Watch outputs;
     private final MemberState state = new MemberState();
     private final RetryDelays backoff = new RetryDelays();
     private final Set<TopicPartition> announced = new HashSet<>();
@@ -116,6 +118,7 @@ final class GroupMembership {
     private int sessionTimeoutMs;
     private long heardMs;
     private TaffrailException failure; // for the next poll; null if there is none
+    private TaffrailException lostOutput; // null if there is none
     private TaffrailException lastAttempt; // null after a success
 
     /**
@@ -135,6 +138,7 @@ final class GroupMembership {
         this.terms = terms;
         this.announcesRevocations = announcesRevocations;
         this.onChange = onChange;
+        this.outputs = connection.outputs().newWatch();
         this.memberId = terms.getMemberId();
     }
 
@@ -335,6 +339,9 @@ final class GroupMembership {
 
     /** Throws the reason why the member cannot join, if the application must act. */
     synchronized void throwFailure() {
+        if (lostOutput != null) {
+            throw lostOutput;
+        }
         if (failure != null) {
             TaffrailException thrown = failure;
             if (thrown.retriable()) {
@@ -459,12 +466,14 @@ final class GroupMembership {
     }
 
     synchronized void processed(GrantedPosition to) {
+        outputs.mark();
         state.processed(to);
         advanceReplay(to);
         releaseFinished();
     }
 
     synchronized void processedAll() {
+        outputs.mark();
         state.processedAll();
         if (!replayed.isEmpty()) {
             state.owned().forEach(this::advanceReplay);
@@ -481,6 +490,7 @@ final class GroupMembership {
     }
 
     synchronized void seek(GrantedPosition to) {
+        outputs.mark();
         state.seek(to);
         noteReplay(to);
     }
@@ -538,11 +548,34 @@ final class GroupMembership {
                                         && (!announcesRevocations
                                                 || announced.contains(partition)));
         if (!released.isEmpty()) {
+            int stream = streams;
+            var unused = afterOutputs().thenRun(() -> sendReleased(stream, released));
+        }
+    }
+
+    private synchronized void sendReleased(int stream, List<GrantedPosition> released) {
+        if (stream == streams && call != null && !leaving) {
             call.send(
                     JoinRequest.newBuilder()
                             .addAllReleased(GroupPositionTranslator.toProto(released))
                             .build());
         }
+    }
+
+    /**
+     * Completes when the processed positions may be stored. Fails if an output has failed unseen.
+     */
+    CompletableFuture<Void> afterOutputs() {
+        return outputs.settled().thenAccept(loss -> loss.ifPresent(this::onLostOutput));
+    }
+
+    private synchronized void onLostOutput(TaffrailException why) {
+        if (lostOutput == null) {
+            HealthLog.LOG.warn("group {}: {}", terms.getGroupId(), why.getMessage());
+            lostOutput = why;
+            onChange.run();
+        }
+        throw why;
     }
 
     synchronized List<GrantedPosition> uncommitted() {
@@ -571,19 +604,21 @@ final class GroupMembership {
 
     /**
      * Ends the membership. Completes with true if the coordinator has confirmed it, and stored the
-     * processed positions.
+     * processed positions if {@code commits} is true.
      */
-    synchronized CompletableFuture<Boolean> leave() {
+    synchronized CompletableFuture<Boolean> leave(boolean commits) {
         leaving = true;
         reportUnprocessed();
         if (call == null) {
             left.complete(false);
             return left;
         }
+        List<GrantedPosition> released = state.leave();
         call.send(
                 JoinRequest.newBuilder()
                         .setLeave(true)
-                        .addAllReleased(GroupPositionTranslator.toProto(state.leave()))
+                        .addAllReleased(
+                                GroupPositionTranslator.toProto(commits ? released : List.of()))
                         .build());
         if (!joined) { // the broker may be unreachable
             connection.later(LEAVE_PATIENCE, () -> left.complete(false));

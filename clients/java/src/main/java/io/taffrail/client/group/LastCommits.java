@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
 final class LastCommits {
     private static final Logger LOG = LoggerFactory.getLogger(LastCommits.class);
 
-    /** Maximum time for each of the two steps of closing: leaving, and committing without it. */
+    /**
+     * Maximum time for each step of closing: waiting for outputs, leaving, and committing without
+     * it.
+     */
     private static final Duration CLOSE_PATIENCE = Duration.ofSeconds(5);
 
     private final Connection connection;
@@ -74,9 +77,14 @@ final class LastCommits {
     /** Leaves the group with the processed positions. Only logs a failure to store them. */
     void leave() {
         List<GrantedPosition> uncommitted = membership.uncommitted();
-        if (!await(connection.track(membership.leave())).orElse(false) && !uncommitted.isEmpty()) {
-            // The stream was broken. The grants are valid until other members get the partitions.
-            if (await(commits.commit(uncommitted).thenApply(unused -> true)).isEmpty()) {
+        boolean mayCommit = await(membership.afterOutputs().thenApply(unused -> true)).isPresent();
+        boolean isStored =
+                await(connection.track(membership.leave(mayCommit))).orElse(false) && mayCommit;
+        if (!isStored && !uncommitted.isEmpty()) {
+            // If the stream was broken, the grants are valid until other members get the
+            // partitions.
+            if (!mayCommit
+                    || await(commits.commit(uncommitted).thenApply(unused -> true)).isEmpty()) {
                 LOG.warn(
                         "the last positions of a group consumer could not be committed, so other"
                                 + " members will process up to {} partitions again from earlier"

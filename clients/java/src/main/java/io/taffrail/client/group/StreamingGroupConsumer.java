@@ -471,12 +471,18 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public void commit() {
-        Waits.await(commitAsync());
+        await(commitAsync());
     }
 
     @Override
     public void commit(ConsumerRecord processed) {
-        Waits.await(commitAsync(processed));
+        await(commitAsync(processed));
+    }
+
+    private void await(CompletableFuture<Void> commit) {
+        if (!connection.outputs().isInCallback()) {
+            Waits.await(commit);
+        }
     }
 
     @Override

@@ -2,16 +2,24 @@
 package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.Outputs;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
 
-/** Future of a record's position. */
+/** Future of a record's position. It notes whether the application has asked for the result. */
 final class Delivery extends CompletableFuture<RecordMetadata> {
     private final long timestampMs;
     private final int bufferedBytes;
     private final ProducerTurn turn;
     private final OptionalLong deferredNanos;
+    private final long sentAt = Outputs.now();
+    private int ownStages;
+    private volatile boolean asked;
 
     /**
      * Creates a future for a record.
@@ -43,7 +51,51 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
         return super.get();
     }
 
+    @Override
+    public RecordMetadata get(long timeout, TimeUnit unit)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        asked = true;
+        return super.get(timeout, unit);
+    }
+
+    @Override
+    public RecordMetadata getNow(RecordMetadata absent) {
+        asked = true;
+        return super.getNow(absent);
+    }
+
+    @Override
+    public boolean isCompletedExceptionally() {
+        asked = true;
+        return super.isCompletedExceptionally();
+    }
+
+    /** Called for each dependent stage, except those of {@code allOf} and {@code anyOf}. */
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        asked = true;
+        return super.newIncompleteFuture();
+    }
+
+    /** Adds an action of the client itself, which shows the application nothing. */
+    synchronized void onDone(BiConsumer<RecordMetadata, Throwable> action) {
+        ownStages++;
+        var unused = whenComplete(action);
+        asked = false;
+    }
+
+    /** Describes a failure. Call it before the completion, which removes the dependent stages. */
+    synchronized Outputs.Failed failure(String topic, TaffrailException why) {
+        boolean hasStages = getNumberOfDependents() > ownStages;
+        return new Outputs.Failed(topic, why, sentAt, () -> hasStages || isAsked());
+    }
+
+    private synchronized boolean isAsked() {
+        return asked;
+    }
+
     private void requireMayWait() {
+        asked = true;
         if (!isDone()) {
             turn.requireOtherThread("wait for another record");
         }

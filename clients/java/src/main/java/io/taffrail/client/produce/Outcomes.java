@@ -6,6 +6,7 @@ import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.LogLimit;
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.model.LogError;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -27,6 +28,7 @@ final class Outcomes {
     private final BufferBudget budget;
     private final LongSupplier nanoTime;
     private final boolean logs;
+    private final Outputs outputs;
     private final Map<Kind, Drops> drops = new LinkedHashMap<>();
 
     private final Queue<String> due = new ConcurrentLinkedQueue<>();
@@ -37,7 +39,8 @@ final class Outcomes {
     private boolean lastBatchFailed;
     private boolean closed;
 
-    Outcomes(BufferBudget budget, LongSupplier nanoTime, boolean logs) {
+    Outcomes(BufferBudget budget, LongSupplier nanoTime, boolean logs, Outputs outputs) {
+        this.outputs = outputs;
         this.budget = budget;
         this.nanoTime = nanoTime;
         this.logs = logs;
@@ -68,7 +71,19 @@ final class Outcomes {
             report(topic, records, why);
         }
         logDue();
-        return CompletableFuture.failedFuture(why);
+        Delivery result = new Delivery(0, 0, null);
+        fail(topic, result, why);
+        return result;
+    }
+
+    /** Fails a future that the application has got. */
+    void fail(String topic, Delivery result, TaffrailException why) {
+        outputs.failed(result.failure(topic, why));
+        result.completeExceptionally(why);
+    }
+
+    synchronized boolean hasAnyFailed() {
+        return failedInBatches + failedOutside > 0;
     }
 
     synchronized boolean hasLastBatchFailed() {

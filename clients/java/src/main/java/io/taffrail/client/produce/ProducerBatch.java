@@ -263,7 +263,9 @@ final class ProducerBatch {
     void fail(TaffrailException why, Outcomes outcomes) {
         outcomes.failed(partition.topic(), deliveries.size(), bufferedBytes(), why);
         TaffrailException thrown = maybeStored ? why.withMaybeStored() : why;
-        deliveries.forEach(delivery -> delivery.completeExceptionally(thrown));
+        // The application has only the first future of an atomic append.
+        (atomic ? deliveries.subList(0, 1) : deliveries)
+                .forEach(delivery -> outcomes.fail(partition.topic(), delivery, thrown));
         done.complete(Optional.of(new FailedRecords(deliveries.size(), thrown, maybeStored)));
     }
 

@@ -12,6 +12,7 @@ import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.OutageLog;
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.client.connection.TopicInfo;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.model.Clock;
@@ -34,7 +35,7 @@ import java.util.function.Supplier;
  * Implementation of {@link Producer}. Checks records, chooses their partitions and puts them into
  * queues. A {@link PartitionWriter} for each partition sends them on the producer's own thread.
  */
-public final class StreamingProducer implements Producer {
+public final class StreamingProducer implements Producer, Outputs.Source {
     private static final Duration LONGEST_TICK = Duration.ofMillis(250);
     private static final Duration SHORTEST_TICK = Duration.ofMillis(1);
     private static final int TICKS_PER_TIMEOUT = 8;
@@ -102,7 +103,10 @@ public final class StreamingProducer implements Producer {
         this.clock = clock;
         this.onClose = onClose;
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
-        this.outcomes = new Outcomes(budget, clock::nanoTime, logsFailures);
+        // Dead letters and transactions have owners that wait for them.
+        Outputs outputs =
+                logsFailures && transaction.isEmpty() ? connection.outputs() : new Outputs();
+        this.outcomes = new Outcomes(budget, clock::nanoTime, logsFailures, outputs);
         this.topics = new TopicLookup(settings, connection, clock);
         this.outage = new OutageLog("some partitions of a producer", clock::nanoTime);
         this.builders = new BatchBuilders(settings, writers::size);
@@ -120,6 +124,7 @@ public final class StreamingProducer implements Producer {
                         builders::giveBack,
                         this::onFenced);
         this.backlog = new TopicBacklog(context, this::sendAll);
+        outputs.add(this);
         connection.metadata().addListener(onNews);
         turn.later(tick, this::tick);
     }
@@ -438,6 +443,19 @@ public final class StreamingProducer implements Producer {
         return turn.execute(flush) ? flushed : CompletableFuture.completedFuture(Optional.empty());
     }
 
+    @Override
+    public CompletableFuture<?> settled() {
+        // Records free their memory before their futures fail, so only the thread knows then.
+        return budget.isUnused() && !outcomes.hasAnyFailed()
+                ? CompletableFuture.completedFuture(null)
+                : flushed();
+    }
+
+    @Override
+    public boolean isCalling() {
+        return turn.isCurrent();
+    }
+
     /** Throws {@link IllegalStateException} if the caller is a callback of this producer. */
     public void requireMayWaitForClose() {
         turn.requireOtherThread("wait for the producer to close");
@@ -494,6 +512,7 @@ public final class StreamingProducer implements Producer {
                 () -> {
                     failAll(closedWhileSending());
                     outcomes.close();
+                    connection.outputs().remove(this);
                     context.streams().finish();
                     turn.stop();
                     stopped.complete(null);

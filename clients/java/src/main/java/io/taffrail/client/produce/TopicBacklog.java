@@ -32,13 +32,9 @@ final class TopicBacklog {
             Function<TopicInfo, CompletableFuture<RecordMetadata>> enqueue,
             Delivery result,
             CompletableFuture<Optional<FailedRecords>> done) {
-        void follow(CompletableFuture<RecordMetadata> outcome) {
-            var unused = outcome.whenComplete(this::complete);
-        }
-
-        private void complete(RecordMetadata stored, Throwable failure) {
+        void complete(String topic, RecordMetadata stored, Throwable failure, Outcomes outcomes) {
             if (failure instanceof TaffrailException why) {
-                result.completeExceptionally(why);
+                outcomes.fail(topic, result, why);
                 done.complete(Optional.of(new FailedRecords(records, why, why.maybeStored())));
             } else {
                 result.complete(stored);
@@ -160,7 +156,13 @@ final class TopicBacklog {
             Predicate<Call> isDue,
             Function<Call, CompletableFuture<RecordMetadata>> outcome) {
         for (Call call = take(topic, isDue); call != null; call = take(topic, isDue)) {
-            call.follow(outcome.apply(call));
+            Call taken = call;
+            var unused =
+                    outcome.apply(call)
+                            .whenComplete(
+                                    (stored, failure) ->
+                                            taken.complete(
+                                                    topic, stored, failure, context.outcomes()));
         }
     }
 

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
@@ -65,7 +66,13 @@ public final class TracedProducer implements Producer {
         Span span = spans.start(topic);
         try {
             CompletableFuture<RecordMetadata> sent = sending.apply(span);
-            var unused = sent.whenComplete((where, failure) -> SendSpans.end(span, where, failure));
+            BiConsumer<RecordMetadata, Throwable> end =
+                    (where, failure) -> SendSpans.end(span, where, failure);
+            if (sent instanceof Delivery delivery) {
+                delivery.onDone(end);
+            } else {
+                var unused = sent.whenComplete(end);
+            }
             return sent;
         } catch (RuntimeException | Error e) {
             SendSpans.end(span, null, e);

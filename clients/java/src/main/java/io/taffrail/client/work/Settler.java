@@ -8,6 +8,7 @@ import io.taffrail.api.v1.SettleResponse;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.Futures;
 import java.time.Duration;
@@ -24,6 +25,7 @@ final class Settler {
 
     private final Connection connection;
     private final String queue;
+    private final Outputs.Watch outputs;
     private final Consumer<TaffrailException> onFailure;
     private SettleRequest.Builder waiting = SettleRequest.newBuilder();
     private CompletableFuture<Void> stored = CompletableFuture.completedFuture(null);
@@ -35,10 +37,14 @@ final class Settler {
     Settler(Connection connection, String queue, Consumer<TaffrailException> onFailure) {
         this.connection = connection;
         this.queue = queue;
+        this.outputs = connection.outputs().newWatch();
         this.onFailure = onFailure;
     }
 
     synchronized void add(SettleRequest outcome) {
+        if (outcome.getDoneCount() > 0) {
+            outputs.mark();
+        }
         waiting.mergeFrom(outcome);
         if (stored.isDone()) {
             stored = new CompletableFuture<>();
@@ -58,8 +64,24 @@ final class Settler {
         if (request.equals(SettleRequest.getDefaultInstance())) {
             stored.complete(null);
         } else {
-            send(request.toBuilder().setQueue(queue).build());
+            sendAfterOutputs(request.toBuilder().setQueue(queue).build());
         }
+    }
+
+    private void sendAfterOutputs(SettleRequest request) {
+        if (request.getDoneCount() == 0) {
+            send(request);
+            return;
+        }
+        var unused =
+                outputs.settled()
+                        .thenAccept(
+                                loss -> {
+                                    loss.ifPresent(onFailure);
+                                    send(
+                                            loss.map(why -> Outcomes.failedInstead(request, why))
+                                                    .orElse(request));
+                                });
     }
 
     private void send(SettleRequest request) {

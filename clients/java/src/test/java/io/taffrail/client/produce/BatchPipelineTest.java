@@ -8,6 +8,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.model.Clock;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
@@ -34,7 +35,7 @@ class BatchPipelineTest {
                 new WriterContext(
                         settings,
                         null,
-                        new Outcomes(budget, System::nanoTime, false),
+                        new Outcomes(budget, System::nanoTime, false, new Outputs()),
                         null,
                         null,
                         null,

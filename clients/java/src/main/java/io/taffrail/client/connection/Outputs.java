@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.taffrail.client.TaffrailException;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.Set;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Records of a client's producers, for which its consumers and workers wait before they finish an
+ * input. Thread-safe.
+ */
+public final class Outputs {
+    private static final int MAX_FAILURES = 10_000;
+
+    /** Counts finished inputs. Records only read it, which is cheaper than to count them. */
+    private static final AtomicLong MARKS = new AtomicLong();
+
+    /** Producer of the application. */
+    public interface Source {
+        /** Sends the buffered records. Completes when they are stored or have failed. */
+        CompletableFuture<?> settled();
+
+        /** Returns whether the caller runs in a callback of a record. */
+        boolean isCalling();
+    }
+
+    /**
+     * Record that has failed.
+     *
+     * @param sentAt value of {@link #now} when it was sent
+     * @param isSeen returns whether the application has asked for its result
+     */
+    public record Failed(
+            String topic, TaffrailException why, long sentAt, BooleanSupplier isSeen) {}
+
+    private final Set<Source> sources = ConcurrentHashMap.newKeySet();
+    private final Set<Watch> watches = Collections.newSetFromMap(new WeakHashMap<>());
+
+    public static long now() {
+        return MARKS.get();
+    }
+
+    public void add(Source source) {
+        sources.add(source);
+    }
+
+    public void remove(Source source) {
+        sources.remove(source);
+    }
+
+    /**
+     * Returns whether the caller must not wait for a commit, because that would wait for the
+     * caller.
+     */
+    public boolean isInCallback() {
+        return sources.stream().anyMatch(Source::isCalling);
+    }
+
+    public synchronized void failed(Failed record) {
+        if (!record.isSeen().getAsBoolean()) {
+            watches.forEach(each -> each.add(record));
+        }
+    }
+
+    /** Returns the view of a new consumer or worker, which earlier failures do not concern. */
+    public synchronized Watch newWatch() {
+        Watch watch = new Watch();
+        watches.add(watch);
+        return watch;
+    }
+
+    /** Outputs as one consumer or worker sees them. */
+    public final class Watch {
+        private final Deque<Failed> failures = new ArrayDeque<>();
+        private long marked;
+        private Optional<TaffrailException> loss = Optional.empty();
+
+        private synchronized void add(Failed record) {
+            while (!failures.isEmpty() && failures.element().isSeen().getAsBoolean()) {
+                failures.remove();
+            }
+            if (failures.size() < MAX_FAILURES) {
+                failures.add(record);
+            }
+        }
+
+        /** Notes that the application has finished an input. */
+        public synchronized void mark() {
+            marked = MARKS.incrementAndGet();
+        }
+
+        /**
+         * Completes when the buffered records are done. Has an error if one before the latest mark
+         * has failed unseen. No further input may then be finished.
+         */
+        public CompletableFuture<Optional<TaffrailException>> settled() {
+            return CompletableFuture.allOf(
+                            sources.stream()
+                                    .map(Source::settled)
+                                    .toArray(CompletableFuture<?>[]::new))
+                    .thenApply(unused -> review());
+        }
+
+        private synchronized Optional<TaffrailException> review() {
+            failures.removeIf(each -> each.isSeen().getAsBoolean());
+            if (loss.isEmpty()) {
+                loss =
+                        failures.stream()
+                                .filter(each -> each.sentAt() < marked)
+                                .findFirst()
+                                .map(Outputs::lossOf);
+            }
+            return loss;
+        }
+    }
+
+    private static TaffrailException lossOf(Failed record) {
+        TaffrailException why = record.why();
+        TaffrailException loss =
+                new TaffrailException(
+                        "records for topic %s have failed, so the input that came before them is not committed and will be repeated: %s"
+                                .formatted(record.topic(), why.getMessage()),
+                        why.reason().orElse(null),
+                        why.code(),
+                        why.metadata(),
+                        false,
+                        why);
+        return why.maybeStored() ? loss.withMaybeStored() : loss;
+    }
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.groups;
+
+import static io.taffrail.client.TaffrailClient.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.Processor;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.RecordMetadata;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import io.taffrail.node.Taffrail;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that the Java client finishes an input only after its output is stored. */
+@ExtendWith(SharedNode.class)
+@Timeout(60)
+class OutputsIT {
+    private final String name = "outputs-" + UUID.randomUUID();
+    private final String out = name + "-out";
+    private TaffrailClient client;
+    private Producer producer;
+
+    @BeforeEach
+    void storeOneInput(NodeProcess node) {
+        client = TaffrailClient.connect(node.api().toString());
+        await(client.admin().createTopic(NewTopic.named(name).withPartitionCount(1)));
+        await(
+                client.admin()
+                        .createTopic(
+                                NewTopic.named(out)
+                                        .withPartitionCount(1)
+                                        .withConfig("cleanup.policy", "compact")));
+        await(client.newProducer().send(ProducerRecord.of(name, "input")));
+        producer =
+                client.newProducer(ProducerSettings.defaults().withLinger(Duration.ofSeconds(80)));
+        assertThat(producer.partitionCount(out)).isOne();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    /** Sends a record that the broker refuses, because a compacted topic needs keys. */
+    private CompletableFuture<RecordMetadata> sendWrong() {
+        return producer.send(ProducerRecord.of(out, "no key"));
+    }
+
+    private long lag() {
+        return await(client.admin().describeGroup(name))
+                .partitions()
+                .get(0)
+                .lagRecords()
+                .orElseThrow();
+    }
+
+    private GroupConsumer pollInput() {
+        GroupConsumer consumer = client.newGroupConsumer(name, List.of(name));
+        assertThat(consumer.poll(1, Duration.ofSeconds(50))).hasSize(1);
+        return consumer;
+    }
+
+    @Test
+    void aCommitWaitsForEarlierRecords() {
+        try (GroupConsumer consumer = pollInput()) {
+            var output = producer.send(ProducerRecord.of(out, "key", "value"));
+            consumer.commit();
+            assertThat(output).isCompleted();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anUnseenFailureEndsAProcessorWithoutACommit(boolean topicIsMissing) {
+        Processor processor = client.newProcessor(name, List.of(name));
+        Processor.Handler handler =
+                record -> {
+                    var unused =
+                            topicIsMissing
+                                    ? producer.send(ProducerRecord.of(out + "-missing", "any"))
+                                    : sendWrong();
+                };
+        assertThatThrownBy(() -> processor.process(1, handler))
+                .hasMessageContainingAll(out, "is not committed");
+        assertThat(lag()).isOne();
+    }
+
+    @Test
+    void aFailureThatTheProgramHasSeenStopsNothing() {
+        try (GroupConsumer consumer = pollInput()) {
+            var seen = sendWrong().handle((stored, failure) -> failure != null);
+            consumer.commit();
+            assertThat(seen).isCompletedWithValue(true);
+        }
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void aCallbackMayCommit() {
+        try (GroupConsumer consumer = pollInput()) {
+            var committed =
+                    producer.send(ProducerRecord.of(out, "key", "value"))
+                            .thenRun(
+                                    () -> {
+                                        var unused =
+                                                producer.send(
+                                                        ProducerRecord.of(out, "key", "next"));
+                                        consumer.commit();
+                                    });
+            producer.flush();
+            assertThat(committed).isCompleted();
+        }
+        assertThat(lag()).isZero();
+    }
+
+    @Test
+    void aTaskWhoseOutputHasFailedRunsAgain(NodeProcess node, @TempDir Path folder)
+            throws Exception {
+        new Taffrail(folder, node.api())
+                .runHere("queue", "create", name, "--topic", name)
+                .requireDone();
+        assertThatThrownBy(
+                        () ->
+                                client.work(
+                                        name,
+                                        task -> {
+                                            var unused = sendWrong();
+                                        },
+                                        1))
+                .hasMessageContaining(out);
+
+        AtomicInteger attempt = new AtomicInteger();
+        client.work(
+                name,
+                task -> {
+                    attempt.set(task.attempt());
+                    client.close();
+                },
+                1);
+        assertThat(attempt).hasValue(2);
+    }
+}
