@@ -193,6 +193,7 @@ public final class ReassignCommand implements Callable<Integer> {
                 wanted.isEmpty()
                         && throttle.bytesPerSecond().isPresent()
                         && TaffrailClient.await(admin.listReassignments("")).isEmpty();
+        TargetRoom.warnings(admin, wanted).forEach(streams.err()::println);
         boolean accepted = moves.begin(wanted, throttle.bytesPerSecond(), dryRun);
         if (idleThrottle) {
             streams.err()

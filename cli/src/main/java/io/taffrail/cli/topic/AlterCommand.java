@@ -104,6 +104,9 @@ final class AlterCommand implements Callable<Integer> {
             if (partitions != null) {
                 confirmGrowth(admin, configs);
             }
+            if (replicationFactor != null && replicationFactor == 1) {
+                confirmLastCopy(admin);
+            }
             var replicas = new ReplicationFactorChange(admin, streams, name);
             boolean replicasFirst = replicationFactor != null && isMoreThanNow(admin);
             if (replicasFirst) {
@@ -171,6 +174,16 @@ final class AlterCommand implements Callable<Integer> {
 
     private ParameterException wrong(String message) {
         return new ParameterException(spec.commandLine(), message);
+    }
+
+    private void confirmLastCopy(Admin admin) throws IOException {
+        if (TaffrailClient.await(admin.describeTopic(name)).partitions().stream()
+                .anyMatch(each -> each.targetReplicaCount() > 1)) {
+            streams.err()
+                    .println(
+                            "the other replicas are deleted at once, and can then repair no damage. 'taffrail log verify' finds damage that the brokers have not seen yet");
+            Confirmation.require(streams, "Keep only one replica?");
+        }
     }
 
     private void confirmGrowth(Admin admin, Map<String, String> configs) throws IOException {

@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.reassign;
+
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.DirectoryDescription;
+import io.taffrail.client.admin.PartitionDescription;
+import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.model.cluster.MoveHeadroom;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Check whether the moves that an operator has chosen fit on their targets. */
+final class TargetRoom {
+    private TargetRoom() {}
+
+    /** Asks the cluster, and returns a warning for each broker that is known to lack the room. */
+    static List<String> warnings(Admin admin, List<PartitionReassignment> moves) {
+        List<String> warnings = new ArrayList<>();
+        try {
+            for (var target : incomingBytes(admin, moves).entrySet()) {
+                for (DirectoryDescription disk :
+                        TaffrailClient.await(admin.describeBroker(target.getKey())).directories()) {
+                    warning(target.getKey(), disk, target.getValue()).ifPresent(warnings::add);
+                }
+            }
+        } catch (TaffrailException e) {
+            // The reassignment itself reports an unknown topic or broker.
+        }
+        return warnings;
+    }
+
+    static Optional<String> warning(int brokerId, DirectoryDescription disk, long bytes) {
+        long room =
+                Math.max(
+                        0,
+                        disk.freeBytes()
+                                - disk.reserveBytes()
+                                - MoveHeadroom.plannedBytes(disk.totalBytes()));
+        return disk.totalBytes() == 0 || bytes <= room
+                ? Optional.empty()
+                : Optional.of(
+                        String.format(
+                                Locale.ROOT,
+                                "the disk of broker %d has room for %,.1f MB of %,.1f MB. The copies may pause, and leave little for other writes: free space there, or run 'taffrail cluster reassign --cancel'",
+                                brokerId,
+                                room / 1e6,
+                                bytes / 1e6));
+    }
+
+    private static Map<Integer, Long> incomingBytes(
+            Admin admin, List<PartitionReassignment> moves) {
+        Map<String, List<PartitionDescription>> topics = new HashMap<>();
+        Map<Integer, Long> incoming = new TreeMap<>();
+        for (PartitionReassignment move : moves) {
+            for (int id : move.target().orElse(List.of())) {
+                List<PartitionDescription> all =
+                        topics.computeIfAbsent(
+                                move.partition().topic(),
+                                name ->
+                                        TaffrailClient.await(admin.describeTopic(name, true))
+                                                .partitions());
+                if (move.partition().partition() < all.size()) {
+                    incoming.merge(
+                            id, lackingBytes(all.get(move.partition().partition()), id), Long::sum);
+                }
+            }
+        }
+        incoming.values().removeIf(bytes -> bytes == 0);
+        return incoming;
+    }
+
+    private static long lackingBytes(PartitionDescription partition, int brokerId) {
+        if (partition.replicas().stream().anyMatch(replica -> replica.brokerId() == brokerId)) {
+            return 0;
+        }
+        return partition.replicas().stream()
+                .flatMap(replica -> replica.progress().stream())
+                .flatMapToLong(progress -> progress.sizeBytes().stream())
+                .max()
+                .orElse(0);
+    }
+}
