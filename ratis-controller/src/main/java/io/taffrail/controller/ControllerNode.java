@@ -189,7 +189,8 @@ public final class ControllerNode implements AutoCloseable {
                                 environment.home()::makeRoom)
                         .start(formation, known, environment.tls());
         RemovalCheck removal =
-                new RemovalCheck(formation.self(), environment.connections(), raft::leave);
+                new RemovalCheck(
+                        formation.self(), raft.clusterId(), environment.connections(), raft::leave);
         MemberUpkeep upkeep =
                 new MemberUpkeep(
                         raft,

@@ -18,6 +18,7 @@ public final class RemovalCheck {
     private static final Duration PATIENCE = Duration.ofSeconds(1);
 
     private final PeerName self;
+    private final String clusterId;
     private final PeerConnections connections;
     private final Runnable onRemoved;
     private boolean asking; // guarded by this
@@ -25,8 +26,10 @@ public final class RemovalCheck {
     /**
      * @param onRemoved called on any thread, possibly more than once
      */
-    public RemovalCheck(PeerName self, PeerConnections connections, Runnable onRemoved) {
+    public RemovalCheck(
+            PeerName self, String clusterId, PeerConnections connections, Runnable onRemoved) {
         this.self = self;
+        this.clusterId = clusterId;
         this.connections = connections;
         this.onRemoved = onRemoved;
     }
@@ -56,12 +59,17 @@ public final class RemovalCheck {
                 .handle(
                         (answer, unreachable) -> {
                             if (answer != null
+                                    && isOfThisCluster(answer)
                                     && answer.configuration().provesRemoval(self, known)
                                     && missing.decrementAndGet() == 0) {
                                 onRemoved.run();
                             }
                             return null;
                         });
+    }
+
+    private boolean isOfThisCluster(Introduction other) {
+        return other.written().filter(group -> group.clusterId().equals(clusterId)).isPresent();
     }
 
     private synchronized void answered() {
