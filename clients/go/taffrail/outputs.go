@@ -43,6 +43,12 @@ func (o *outputs) mark() {
 	o.marked = o.producer.serial
 }
 
+func (o *outputs) isUsed() bool {
+	o.producer.mu.Lock()
+	defer o.producer.mu.Unlock()
+	return o.marked > 0
+}
+
 func (o *outputs) onUnseen(b *batch) {
 	if o.unseen == nil || b.serial < o.unseen.serial {
 		o.unseen = b

@@ -297,6 +297,12 @@ func (s *subscription) write(ctx context.Context, stream pb.GroupService_Consume
 		s.inbox.requests = nil
 		s.mu.Unlock()
 		if slices.ContainsFunc(requests, finishesInput) {
+			if first := requests[0]; first.Open != nil && s.outputs.isUsed() { // the member must rejoin in time
+				if stream.Send(&pb.ConsumeRequest{Open: first.Open, Paused: first.Paused}) != nil {
+					return
+				}
+				first.Open, first.Paused = nil, nil
+			}
 			s.awaitOutputs(ctx, requests)
 		}
 		for _, request := range requests {

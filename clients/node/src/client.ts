@@ -107,7 +107,7 @@ export class Client implements AsyncDisposable {
       span.mark(prepared);
       return span.around(() => this.#producer.send(topic, prepared, given?.partition, given?.signal));
     } catch (error) {
-      return Promise.reject(error as Error); // an async function would cost two more promises
+      return this.#producer.refuse(topic, error); // an async function would cost two more promises
     }
   }
 
@@ -126,7 +126,7 @@ export class Client implements AsyncDisposable {
       prepared.forEach((record) => span?.mark(record));
       return span ? span.around(append) : append();
     } catch (error) {
-      return Promise.reject(error as Error); // an async function would settle after later sends
+      return this.#producer.refuse(topic, error); // an async function would settle after later sends
     }
   }
 
@@ -449,7 +449,7 @@ export class Client implements AsyncDisposable {
     }
     const working = workers.map(([, ended]) => unlessAborted(ended, signal).then(() => undefined));
     const leaving = [...[...members].map((member) => member.close(signal)), ...working];
-    const steps = [this.#producer.flush(), ...leaving, this.#closeProducers(leaving)];
+    const steps = [this.#producer.flushAtClose(), ...leaving, this.#closeProducers(leaving)];
     try {
       const outcomes = await unlessAborted(Promise.allSettled(steps), signal);
       for (const outcome of outcomes) if (outcome.status === "rejected") throw outcome.reason;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rule that an input is finished only after the records that were sent before are stored.
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { TaffrailError } from "./errors.js";
+import { asFailure, TaffrailError } from "./errors.js";
 import type { ConsumeRequestSchema } from "./generated/taffrail/v1/group_service_pb.js";
 
 type Request = MessageInitShape<typeof ConsumeRequestSchema>;
@@ -22,11 +22,14 @@ export class UnhandledFailures {
   latest?: TaffrailError;
   /** Resolves when Node has reported the rejections so far. */
   reported?: Promise<void>;
+  /** True once `close` handles rejections itself, so that Node reports none. */
+  isBlind = false;
   readonly #topics = new Map<string, string>(); // by the message of the error
 
   /** Called in the turn in which records are rejected. */
-  expect(topic: string, error: TaffrailError): void {
-    this.#topics.set(error.message, topic);
+  expect(topic: string, error: unknown): void {
+    if (error instanceof Error) this.#topics.set(error.message, topic);
+    if (this.isBlind) this.#note(error);
     this.reported ??= this.#listen();
   }
 
@@ -41,9 +44,10 @@ export class UnhandledFailures {
     this.reported = undefined;
   }
 
-  #note(error: unknown): void {
-    if (!(error instanceof TaffrailError) || !this.#topics.has(error.message)) return;
-    const failed = `records for topic ${this.#topics.get(error.message)} have failed`;
+  #note(thrown: unknown): void {
+    if (!(thrown instanceof Error) || !this.#topics.has(thrown.message)) return;
+    const error = asFailure(thrown);
+    const failed = `records for topic ${this.#topics.get(thrown.message)} have failed`;
     const message = `${failed}, so the input that came before them is not committed and will be repeated: ${error.details}`;
     this.latest = new TaffrailError(message, error.code, error.reason, error.metadata, error.maybeStored);
   }
@@ -64,6 +68,11 @@ export function afterOutputs(
     for (let count; (count = queued.length) > 0; queued.splice(0, count)) {
       const finishes = queued.some(finishesInput);
       const settled = finishes ? outputs.settled() : undefined;
+      const first = queued[0];
+      if (settled && first?.open) {
+        send({ open: first.open, paused: first.paused }); // the member must rejoin in time
+        [first.open, first.paused] = [undefined, []];
+      }
       if (settled) await settled;
       const loss = finishes && outputs.loss();
       if (loss) onLoss(loss);

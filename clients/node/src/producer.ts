@@ -192,6 +192,18 @@ export class Producer {
       );
   }
 
+  /** Returns the result of a call whose records were refused at once. */
+  refuse(topic: unknown, error: unknown): Promise<never> {
+    this.#unhandled.expect(typeof topic === "string" ? topic : typeof topic, error);
+    return Promise.reject(error as Error);
+  }
+
+  /** Like `flush`, but its rejection comes too late to keep the members from committing. */
+  flushAtClose(): Promise<void> {
+    this.#unhandled.isBlind ||= this.#admission.records > 0;
+    return this.flush();
+  }
+
   /** Returns the outputs of a new consumer or worker, which earlier failures do not concern. */
   newOutputs(): Outputs {
     const unhandled = this.#unhandled;

@@ -51,6 +51,24 @@ for (const [event, suffix] of [
   });
 }
 
+for (const [name, body] of [
+  ["a record that is refused at once", `void client.send("any", { value: Symbol() });`],
+  [
+    "a record that fails during close",
+    `void client.send("no-such-topic", { value: "v" }); void client.close();`,
+  ],
+]) {
+  test(`the input of ${name} is not committed`, options, async (t) => {
+    const { topic, committed } = await scene(t);
+    await errorOf(
+      "unhandledRejection",
+      "",
+      `client.consume("${topic}", { group: "${topic}" }).process(() => { ${body} })`,
+    );
+    assert.equal(await committed(), 0);
+  });
+}
+
 test("a task whose output has failed runs again", options, async (t) => {
   const { judge, topic, out } = await withOutput(t);
   await judge.createQueue(topic, topic);

@@ -4,13 +4,17 @@
 import asyncio
 import contextlib
 import itertools
+import queue
 import threading
 from pathlib import Path
+from types import SimpleNamespace
 
 from consumer_case import NODE, ConsumerCase
 
 import taffrail
 import taffrail.aio
+from taffrail._outputs import after_outputs
+from taffrail.v1.group_service_pb2 import ConsumeRequest
 
 
 class OutputsTest(ConsumerCase):
@@ -89,6 +93,14 @@ class OutputsTest(ConsumerCase):
 
         asyncio.run(main())
         self.assert_leaves_at(0)
+
+    def test_a_member_rejoins_before_it_waits_for_its_outputs(self):
+        waits, requests = [], queue.SimpleQueue()
+        outputs = SimpleNamespace(is_used=lambda: True, wait=lambda: waits.append(1))
+        requests.put(ConsumeRequest(open={"paced": True}, commits=[{"topic": "t"}]))
+        sent = after_outputs(requests, outputs, self.fail)
+        self.assertEqual((ConsumeRequest(open={"paced": True}), []), (next(sent), waits))
+        self.assertEqual((ConsumeRequest(commits=[{"topic": "t"}]), [1]), (next(sent), waits))
 
     def test_a_commit_by_hand_raises(self):
         with self.consume(auto_commit=False) as consumer:

@@ -31,6 +31,9 @@ class Outputs:
         """Notes that the application has finished an input."""
         self._mark = max(self._mark, self._producer.serial())
 
+    def is_used(self) -> bool:
+        return self._mark > 0
+
     def wait(self) -> TaffrailError | None:
         """Waits for the records before the latest mark, and returns `loss`."""
         if not self.loss:
@@ -70,6 +73,10 @@ def after_outputs(
         due = [each for each in queued if each is not None]
         if len(due) < len(queued):
             return
+        if (first := due[0]).HasField("open") and outputs.is_used():  # it must rejoin in time
+            yield ConsumeRequest(open=first.open, paused=first.paused)
+            first.ClearField("open")
+            first.ClearField("paused")
         if any(map(finishes_input, due)) and (loss := outputs.wait()):
             on_loss(loss)
             for request in due:

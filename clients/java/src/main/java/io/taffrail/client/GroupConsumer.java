@@ -91,7 +91,9 @@ public interface GroupConsumer extends AutoCloseable {
      * these partitions.
      *
      * @throws TaffrailException if the positions could not be stored within {@link
-     *     ClientSettings#requestTimeout}. You may continue: the next commit includes them.
+     *     ClientSettings#requestTimeout}. You may continue: the next commit includes them. Also if
+     *     an earlier record of this client's producers has failed, and its future was ignored. That
+     *     is final: close the consumer.
      */
     void commit();
 

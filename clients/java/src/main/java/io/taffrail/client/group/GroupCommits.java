@@ -16,8 +16,11 @@ import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * Commits of a member, one request at a time. Positions that are processed meanwhile wait for the
@@ -140,9 +143,28 @@ final class GroupCommits {
 
     /** Commits these positions, independently of other requests. */
     CompletableFuture<Void> commit(List<GrantedPosition> all) {
-        return all.isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : membership.afterOutputs().thenCompose(unused -> send(all));
+        if (all.isEmpty() && !membership.isReleasing()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return membership
+                .afterOutputs()
+                .orTimeout(connection.settings().requestTimeout().toMillis(), TimeUnit.MILLISECONDS)
+                .exceptionallyCompose(
+                        why ->
+                                CompletableFuture.failedFuture(
+                                        why instanceof TimeoutException ? lateOutputs() : why))
+                .thenCompose(unused -> send(all));
+    }
+
+    private TaffrailException lateOutputs() {
+        return new TaffrailException(
+                "cannot commit positions of group %s yet: earlier records of this client's producers are not acknowledged, or their callbacks still run"
+                        .formatted(groupId),
+                null,
+                "DEADLINE_EXCEEDED",
+                Map.of(),
+                true,
+                null);
     }
 
     private CompletableFuture<Void> send(List<GrantedPosition> all) {

@@ -99,6 +99,9 @@ final class GroupMembership {
     /** Grants that only {@link #release} may release. */
     private final Map<TopicPartition, Long> held = new HashMap<>();
 
+    /** Final positions that wait for their outputs. */
+    private final List<GrantedPosition> releasing = new ArrayList<>();
+
     private final CompletableFuture<Boolean> left = new CompletableFuture<>();
 
     private String memberId;
@@ -548,12 +551,18 @@ final class GroupMembership {
                                         && (!announcesRevocations
                                                 || announced.contains(partition)));
         if (!released.isEmpty()) {
+            releasing.addAll(released);
             int stream = streams;
             var unused = afterOutputs().thenRun(() -> sendReleased(stream, released));
         }
     }
 
+    synchronized boolean isReleasing() {
+        return !releasing.isEmpty();
+    }
+
     private synchronized void sendReleased(int stream, List<GrantedPosition> released) {
+        released.forEach(releasing::remove);
         if (stream == streams && call != null && !leaving) {
             call.send(
                     JoinRequest.newBuilder()
@@ -613,7 +622,8 @@ final class GroupMembership {
             left.complete(false);
             return left;
         }
-        List<GrantedPosition> released = state.leave();
+        List<GrantedPosition> released = new ArrayList<>(state.leave());
+        released.addAll(releasing);
         call.send(
                 JoinRequest.newBuilder()
                         .setLeave(true)
