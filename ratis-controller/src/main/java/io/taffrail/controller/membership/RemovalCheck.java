@@ -69,7 +69,9 @@ public final class RemovalCheck {
     }
 
     private boolean isOfThisCluster(Introduction other) {
-        return other.written().filter(group -> group.clusterId().equals(clusterId)).isPresent();
+        return other.written()
+                .filter(group -> group.clusterId().toString().equals(clusterId))
+                .isPresent();
     }
 
     private synchronized void answered() {
