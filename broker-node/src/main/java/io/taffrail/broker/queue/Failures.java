@@ -25,7 +25,9 @@ final class Failures {
     /** Returns whether another coordinator, or the same one soon, may answer the same request. */
     static boolean isPassing(Throwable thrown) {
         Status.Code code = Status.fromThrowable(thrown).getCode();
-        return code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
+        return code == Status.Code.UNAVAILABLE
+                || code == Status.Code.DEADLINE_EXCEEDED
+                || of(thrown).error() == LogError.DISK_FULL;
     }
 
     static <T> CompletableFuture<T> future(LogFailure why) {
