@@ -24,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests that the Java client finishes an input only after its output is stored. */
 @ExtendWith(SharedNode.class)
 @Timeout(60)
+@Tag("processes")
 class OutputsIT {
     private final String name = "outputs-" + UUID.randomUUID();
     private final String out = name + "-out";
