@@ -282,7 +282,9 @@ groups:
           manual: docs/operations.md#taffrailqueueheldup
 
       - alert: TaffrailQueueNearRetention
-        expr: max without (instance, pod) (taffrail_queue_retention_used_ratio) > 0.5
+        expr: >-
+          max without (instance, pod) (taffrail_queue_retention_used_ratio) > 0.5
+          unless max without (instance, pod) (taffrail_queue_oldest_due_age_seconds) < 600
         for: 5m
         labels:
           severity: warning
@@ -322,7 +324,9 @@ groups:
           manual: docs/operations.md#taffrailtieruploadsbehind
 
       - alert: TaffrailTierStoreFailing
-        expr: taffrail_tier_store_available == 0 or increase(taffrail_tier_damaged_objects_total[1h]) > 0
+        expr: >-
+          taffrail_tier_store_available == 0 or increase(taffrail_tier_damaged_objects_total[1h]) > 0
+          or max without (kind) (taffrail_health_findings{kind="tier_objects_damaged"}) > 0
         for: 10m
         labels:
           severity: critical
@@ -345,3 +349,167 @@ groups:
           runbook: >-
             Replace the files of the certificate and its key. The node reads them without a restart. If it refuses them, its log says why.
           manual: docs/operations.md#taffrailcertificateexpiressoon
+
+      - alert: TaffrailNoBrokers
+        expr: max by (cluster) (taffrail_health_findings{kind="no_brokers"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: No broker has joined the cluster.
+          description: The controllers run, but clients can neither write nor read.
+          runbook: >-
+            Start the brokers. If they run, their logs say why they cannot join.
+          manual: docs/operations.md#taffrailnobrokers
+
+      - alert: TaffrailControllersAtRisk
+        expr: max by (cluster) (taffrail_health_findings{kind=~"controller_silent|two_controllers"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A controller does not answer, or the cluster has only two.
+          description: If one more controller fails, the others may have no majority.
+          runbook: >-
+            `taffrail cluster health` says which it is. Start the silent controller and check its `raft.listen` address, or add a third
+            one with `taffrail cluster add-controller`.
+          manual: docs/operations.md#taffrailcontrollersatrisk
+
+      - alert: TaffrailSharedNodeId
+        expr: max by (cluster) (taffrail_health_findings{kind="shared_node_id"}) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Two running nodes use the same id.
+          description: The later one cannot join the cluster.
+          runbook: >-
+            `taffrail cluster health` names both addresses. Give each node its own `node.id` and `data.dir`.
+          manual: docs/operations.md#taffrailsharednodeid
+
+      - alert: TaffrailMovesStuck
+        expr: max by (cluster) (taffrail_health_findings{kind=~"moves_stalled|decommission_stuck|copies_paused"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: A reassignment or a decommissioning cannot continue.
+          description: A broker that it needs is down or has no room, or no broker can take a replica.
+          runbook: >-
+            `taffrail cluster health` names the brokers. Start them, free some disk space, or add a broker. `taffrail cluster reassign`
+            with `--to` or `--cancel` changes a move.
+          manual: docs/operations.md#taffrailmovesstuck
+
+      - alert: TaffrailRepairsSlow
+        expr: max by (cluster) (taffrail_health_findings{kind=~"replicas_faulty|repairs_throttled"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Replicas have waited an hour for their repair, or behind the throttle of a reassignment.
+          description: The cluster tolerates fewer failures until they are in sync.
+          runbook: >-
+            `taffrail cluster health` names the cause. Start the brokers that are down, or raise the limit with `taffrail cluster reassign
+            --throttle BYTES`.
+          manual: docs/operations.md#taffrailrepairsslow
+
+      - alert: TaffrailUnfinishedWriteDropped
+        expr: max by (cluster) (taffrail_health_findings{kind="unfinished_write_dropped"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Partitions have dropped an unfinished write after a power failure.
+          description: No acknowledged record is lost, unless the disk also changed stored bytes.
+          runbook: >-
+            `taffrail cluster health` names the partitions. `taffrail cluster accept-loss --topic TOPIC` ends the alert.
+          manual: docs/operations.md#taffrailunfinishedwritedropped
+
+      - alert: TaffrailRackRisk
+        expr: max by (cluster) (taffrail_health_findings{kind="rack_risk"}) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster cannot do without one of its racks.
+          description: If that rack fails, the controllers lose their majority, or partitions refuse writes.
+          runbook: >-
+            `taffrail cluster health` names the rack and the remedy. Spread controllers and replicas over three racks. If you accept the
+            risk, silence this alert.
+          manual: docs/operations.md#taffrailrackrisk
+
+      - alert: TaffrailUpgradeNotFinalized
+        expr: max by (cluster) (taffrail_health_findings{kind="upgrade_not_finalized"}) > 0
+        for: 7d
+        labels:
+          severity: warning
+        annotations:
+          summary: An upgrade has not been finalized for 7 days.
+          description: The features of the new version are off.
+          runbook: >-
+            Upgrade all nodes, and run `taffrail cluster finalize`. After that, the earlier version no longer starts.
+          manual: docs/operations.md#taffrailupgradenotfinalized
+
+      - alert: TaffrailKafkaConsumersStopped
+        expr: taffrail_kafka_unreadable_partitions > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Kafka's consumers at {{ $labels.instance }} cannot pass a batch in {{ $value }} partitions.
+          description: They get no later record of these partitions. Taffrail's own clients can read them.
+          runbook: >-
+            The log of the node or gateway names the partition and the limit. Raise its heap, or move the group past the batch with
+            `taffrail group reset`.
+          manual: docs/operations.md#taffrailkafkaconsumersstopped
+
+      - alert: TaffrailKafkaBatchLimit
+        expr: max by (cluster) (taffrail_health_findings{kind="kafka_batch_limit"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Topics accept larger batches than a broker can serve to Kafka's clients.
+          description: Kafka's producers cannot send such a batch, and Kafka's consumers stop at it.
+          runbook: >-
+            `taffrail cluster health` names the topics and the heap that they need. Raise the heap of the brokers, or lower
+            `max.message.bytes`. If Kafka's clients never use these topics, silence this alert.
+          manual: docs/operations.md#taffrailkafkabatchlimit
+
+      - alert: TaffrailQueueDeadLetters
+        expr: max without (instance, pod) (taffrail_queue_dead_letters) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The queue {{ $labels.queue }} has {{ $value }} dead letters.
+          description: These jobs have failed for good. The retention of the dead-letter topic will delete them.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. Repair the cause, and run `taffrail queue redrive QUEUE`.
+          manual: docs/operations.md#taffrailqueuedeadletters
+
+      - alert: TaffrailQueueDeadLettersExpired
+        expr: >-
+          max without (instance, pod) (taffrail_queue_dead_letters_expired_total)
+          > min without (instance, pod) (min_over_time(taffrail_queue_dead_letters_expired_total[1h]))
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: Dead letters of the queue {{ $labels.queue }} were deleted in the last hour before a redrive.
+          description: These jobs can no longer be repeated from the cluster.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. Raise the retention of its dead-letter topic, and have the jobs sent again.
+          manual: docs/operations.md#taffrailqueuedeadlettersexpired
+
+      - alert: TaffrailClientCertificateExpiresSoon
+        expr: taffrail_tls_client_certificates_expiring > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Clients of {{ $labels.instance }} use certificates that expire soon, or have expired.
+          description: A client with an expired certificate cannot connect.
+          runbook: >-
+            The node's log names each subject and date. Renew these certificates.
+          manual: docs/operations.md#taffrailclientcertificateexpiressoon

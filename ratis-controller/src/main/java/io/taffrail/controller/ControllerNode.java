@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller;
 
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.grpc.BindableService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
@@ -332,7 +333,10 @@ public final class ControllerNode implements AutoCloseable {
         return controller.active();
     }
 
-    /** Calls {@link ControllerServices#onServerStalled}. */
+    /** Calls {@link ControllerServices#describe}. */
+public DescribeQuorumResponse describe() { return controller.describe(); }
+
+/** Calls {@link ControllerServices#onServerStalled}. */
     public void onServerStalled() {
         controller.onServerStalled();
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MoveObstacles;
@@ -42,7 +43,7 @@ public final class AssignmentHealth {
                                 topics.size() > 1 ? ", and do the same for the other topics" : "");
         return Optional.of(
                 describe(
-                        lacking, "with fewer replicas than the replication factor", advice, image));
+                        HealthKind.PARTITIONS_LACK_REPLICAS, lacking, "with fewer replicas than the replication factor", advice, image));
     }
 
     /**
@@ -65,7 +66,7 @@ public final class AssignmentHealth {
                         : "the brokers "
                                 + awaited
                                 + " are down, full or without their disk. Repair or decommission them, or run 'taffrail cluster reassign' with --to or --cancel";
-        return Optional.of(describe(stalled, "whose reassignment cannot end", advice, image));
+        return Optional.of(describe(HealthKind.MOVES_STALLED, stalled, "whose reassignment cannot end", advice, image));
     }
 
     /**
@@ -88,7 +89,7 @@ public final class AssignmentHealth {
                 ? Optional.empty()
                 : Optional.of(
                         describe(
-                                slowed,
+                                HealthKind.REPAIRS_THROTTLED, slowed,
                                 "catching up under the throttle of a reassignment",
                                 advice,
                                 image));
@@ -106,7 +107,7 @@ public final class AssignmentHealth {
         return image.topicIdsByName().values().stream().map(id -> image.topic(id).orElseThrow());
     }
 
-    private static HealthProblem describe(
+    private static HealthProblem describe(HealthKind kind, 
             List<PartitionEntry> partitions, String state, String advice, MetadataImage image) {
         int count = partitions.size();
         List<String> names = new ArrayList<>();
@@ -124,6 +125,6 @@ public final class AssignmentHealth {
                                 state,
                                 String.join(", ", names),
                                 count > NAMED ? ", ..." : "");
-        return HealthProblem.newBuilder().setSummary(summary).setAdvice(advice).build();
+        return kind.problem(summary, advice);
     }
 }

@@ -107,11 +107,7 @@ final class ClusterQueries {
                 cluster.hasActiveControllerId()
                         ? controller.describeQuorum(atMost).exceptionally(thrown -> unknown)
                         : CompletableFuture.completedFuture(unknown);
-        List<PartitionLoss> losses = PartitionLoss.in(image);
-        return quorum.thenApply(found -> LossVerdict.of(losses, cluster, found))
-                .thenCombine(
-                        storageReports(image),
-                        (verdict, reports) -> complete(verdict, reports, image))
+        return quorum.thenCombine(storageReports(image), (found, reports) -> ClusterVerdict.of(image, cluster, found, reports))
                 .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
     }
 
@@ -154,28 +150,7 @@ final class ClusterQueries {
                         all -> answers.stream().flatMap(answer -> answer.join().stream()).toList());
     }
 
-    private HealthVerdict.Builder complete(
-            HealthVerdict.Builder verdict,
-            List<DescribeStorageResponse> reports,
-            MetadataImage image) {
-        for (DescribeStorageResponse report : reports) {
-            verdict.addAllProblems(report.getTierProblemsList())
-                    .addAllNotices(report.getQueueNoticesList());
-            if (report.hasCompactionProblem()) {
-                verdict.addProblems(report.getCompactionProblem());
-            }
-            verdict.addAllNotices(report.getDiskNoticesList());
-            if (report.hasJournalNotice()) {
-                verdict.addNotices(report.getJournalNotice());
-            }
-        }
-        HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
-        AssignmentHealth.lackingReplicas(image).ifPresent(verdict::addProblems);
-        AssignmentHealth.stalledMoves(image).ifPresent(verdict::addNotices);
-        AssignmentHealth.throttledRepairs(image).ifPresent(verdict::addNotices);
-        return verdict.addAllNotices(HealthNotices.ofRacks(image, facts.controllerIds().get()))
-                .setHealthy(verdict.getProblemsCount() == 0);
-    }
+    
 
     private BrokerSummary summary(
             BrokerEntry broker, Map<Integer, Integer> outOfSync, int replicas) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.logstore.journal.JournalStatus;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -28,7 +29,7 @@ final class HealthNotices {
                         .map(BrokerEntry::brokerId)
                         .toList();
         return notice(
-                "the upgrade from feature level %d to %d is not finalized"
+                HealthKind.UPGRADE_NOT_FINALIZED, "the upgrade from feature level %d to %d is not finalized"
                         .formatted(image.featureLevel(), newest),
                 "the features of the new version are off. "
                         + (older.isEmpty() ? "Run" : "Upgrade the brokers " + older + ", then run")
@@ -51,7 +52,7 @@ final class HealthNotices {
                                 each.target(),
                                 each.effectiveMinIsr()));
         return found.risks().stream()
-                .flatMap(risk -> notice(risk.summary(), risk.advice()).stream())
+                .map(risk -> HealthKind.RACK_RISK.problem(risk.summary(), risk.advice()))
                 .toList();
     }
 
@@ -63,16 +64,16 @@ final class HealthNotices {
             case OFF, IN_USE -> Optional.empty();
             case FULL ->
                     notice(
-                            journal + " is full",
+                            HealthKind.JOURNAL_NOT_IN_USE, journal + " is full",
                             effect + "If this lasts, free some disk space or raise journal.bytes");
-            case FAILED -> notice(journal + " has failed", restart);
+            case FAILED -> notice(HealthKind.JOURNAL_NOT_IN_USE, journal + " has failed", restart);
             case KEPT ->
-                    notice(journal + " is kept for the next start after an I/O error", restart);
+                    notice(HealthKind.JOURNAL_NOT_IN_USE, journal + " is kept for the next start after an I/O error", restart);
         };
     }
 
-    private static Optional<HealthProblem> notice(String summary, String advice) {
+    private static Optional<HealthProblem> notice(HealthKind kind, String summary, String advice) {
         return Optional.of(
-                HealthProblem.newBuilder().setSummary(summary).setAdvice(advice).build());
+                kind.problem(summary, advice));
     }
 }

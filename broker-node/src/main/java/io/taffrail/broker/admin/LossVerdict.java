@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
@@ -81,17 +82,15 @@ final class LossVerdict {
                         .limit(NAMED)
                         .map(LossVerdict::name)
                         .collect(Collectors.joining(", "));
-        return HealthProblem.newBuilder()
-                .setSummary(
+        HealthKind kind = alike.get(0).needsOperator() ? HealthKind.POSSIBLE_LOSS : HealthKind.UNFINISHED_WRITE_DROPPED;
+return kind.problem(
                         "%d partition%s %s (%s%s)"
                                 .formatted(
                                         alike.size(),
                                         alike.size() == 1 ? "" : "s",
                                         state(cause),
                                         names,
-                                        alike.size() > NAMED ? ", ..." : ""))
-                .setAdvice(advice(cause) + ", run " + command)
-                .build();
+                                        alike.size() > NAMED ? ", ..." : ""), advice(cause) + ", run " + command);
     }
 
     private static String name(PartitionLoss loss) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MoveHeadroom;
@@ -30,12 +31,9 @@ public final class PausedCopies {
             return Optional.empty();
         }
         return Optional.of(
-                HealthProblem.newBuilder()
-                        .setSummary(
+                HealthKind.COPIES_PAUSED.problem(
                                 "broker %d lacks the disk space to copy %d new replica%s"
-                                        .formatted(brokerId, paused, paused == 1 ? "" : "s"))
-                        .setAdvice(
-                                "the reassignments wait. Free some space there, or run 'taffrail cluster reassign' with --to or --cancel")
-                        .build());
+                                        .formatted(brokerId, paused, paused == 1 ? "" : "s"), 
+                                "the reassignments wait. Free some space there, or run 'taffrail cluster reassign' with --to or --cancel"));
     }
 }

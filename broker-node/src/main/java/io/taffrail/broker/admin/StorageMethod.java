@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.v1.HealthVerdict;
+import io.taffrail.api.HealthKind;
 import io.grpc.ServerServiceDefinition;
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.DescribeStorageRequest;
@@ -53,7 +55,7 @@ public final class StorageMethod {
     private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
     private final TierHealth tiers;
     private final Supplier<List<HealthProblem>> queueNotices;
-    private final Supplier<List<HealthProblem>> diskNotices;
+    private final Supplier<List<HealthProblem>> otherNotices;
     private final ObjectStore store;
     private final Executor storeThreads;
 
@@ -64,7 +66,7 @@ public final class StorageMethod {
             Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
             TierHealth tiers,
             Supplier<List<HealthProblem>> queueNotices,
-            Supplier<List<HealthProblem>> diskNotices,
+            Supplier<List<HealthProblem>> otherNotices,
             ObjectStore store,
             Executor storeThreads) {
         this.brokerId = brokerId;
@@ -73,7 +75,7 @@ public final class StorageMethod {
         this.compactionFailures = compactionFailures;
         this.tiers = tiers;
         this.queueNotices = queueNotices;
-        this.diskNotices = diskNotices;
+        this.otherNotices = otherNotices;
         this.store = store;
         this.storeThreads = storeThreads;
     }
@@ -137,7 +139,10 @@ public final class StorageMethod {
         };
     }
 
-    private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
+    /** Returns the problems and notices that this broker contributes to the cluster's health. */
+public HealthVerdict health() { return ClusterVerdict.ofBroker(describe(DescribeStorageRequest.getDefaultInstance())); }
+
+private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
         if (request.getStoreId().size() != TopicId.BYTES) {
             throw InvalidArgument.of("store_id", "must have 16 bytes");
         }
@@ -163,7 +168,7 @@ public final class StorageMethod {
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         compactionProblem().ifPresent(response::setCompactionProblem);
-        response.addAllDiskNotices(diskNotices.get());
+        response.addAllDiskNotices(otherNotices.get());
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")
@@ -181,15 +186,12 @@ public final class StorageMethod {
         ReplicaCompaction.Failure first = failures.get(0);
         String others = failures.size() == 1 ? "" : " and " + (failures.size() - 1) + " more";
         return Optional.of(
-                HealthProblem.newBuilder()
-                        .setSummary(
+                HealthKind.COMPACTION_FAILING.problem(
                                 "broker "
                                         + brokerId
                                         + " cannot compact "
                                         + first.partition()
-                                        + others)
-                        .setAdvice(first.reason() + ". " + first.remedy())
-                        .build());
+                                        + others, first.reason() + ". " + first.remedy()));
     }
 
     private LogDamage describe(TopicId topicId, int partition) {

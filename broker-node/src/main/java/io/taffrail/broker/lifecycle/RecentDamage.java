@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
@@ -42,13 +43,10 @@ public final class RecentDamage {
             return Optional.empty();
         }
         return Optional.of(
-                HealthProblem.newBuilder()
-                        .setSummary(
+                HealthKind.DAMAGE_FOUND.problem(
                                 "broker %d has found %d of its replicas damaged or unreadable in the last 24 hours"
-                                        .formatted(brokerId, count))
-                        .setAdvice(
-                                "its log names the files. Check its disk, even if the replicas were repaired")
-                        .build());
+                                        .formatted(brokerId, count), 
+                                "its log names the files. Check its disk, even if the replicas were repaired"));
     }
 
     private void expire() {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import java.util.concurrent.CopyOnWriteArrayList;
+import io.taffrail.api.v1.HealthVerdict;
+import java.util.function.Supplier;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
@@ -59,6 +62,8 @@ final class BrokerServices implements AutoCloseable {
     private final Reachability reachability;
     private final QueueService queues;
     private final GroupService groups;
+private final StorageMethod storage;
+private final List<Supplier<List<HealthProblem>>> noticeSources = new CopyOnWriteArrayList<>();
     private final List<ServerServiceDefinition> definitions;
 
     /**
@@ -98,18 +103,18 @@ final class BrokerServices implements AutoCloseable {
         definitions = new ArrayList<>(groups.definitions(consume()));
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
-        StorageMethod storage =
-                new StorageMethod(
+        noticeSources.add(() -> diskNotices(disk));
+storage = new StorageMethod(
                         setting.brokerId(),
                         held.journal()::status,
                         held.replicas(),
                         held.compaction()::failures,
                         held.tiers().health(),
                         queues.reports()::notices,
-                        () -> diskNotices(disk),
+                        () -> noticeSources.stream().flatMap(each -> each.get().stream()).toList(),
                         held.store(),
                         setting.threads().downloaders());
-        AdminMethods admin = admin(progress, disk, storage);
+        AdminMethods admin = admin(progress, disk);
         definitions.add(admin.service());
         definitions.add(admin.sizeService());
         definitions.add(storage.service());
@@ -271,7 +276,7 @@ final class BrokerServices implements AutoCloseable {
     }
 
     private AdminMethods admin(
-            ProgressMethod progress, DataDirectoryWatch disk, StorageMethod storage) {
+            ProgressMethod progress, DataDirectoryWatch disk) {
         return new AdminMethods(
                 links.cluster(),
                 controller,
@@ -317,7 +322,11 @@ final class BrokerServices implements AutoCloseable {
         return groups.figures();
     }
 
-    QueueReports queueReports() {
+    void addNotices(Supplier<List<HealthProblem>> source) { noticeSources.add(source); }
+
+HealthVerdict health() { return storage.health(); }
+
+QueueReports queueReports() {
         return queues.reports();
     }
 

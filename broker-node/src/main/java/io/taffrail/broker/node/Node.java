@@ -215,7 +215,8 @@ public final class Node implements AutoCloseable {
                 each ->
                         registry.getPrometheusRegistry()
                                 .register(new QueueMetrics(each.queueReports())));
-        metrics.watch(this::isReady);
+        registry.getPrometheusRegistry().register(HealthMetrics.of(broker, controller));
+metrics.watch(this::isReady);
         metrics.watchFeatureLevel(this::image);
         metrics.show(config.replication().limits());
         if (broker.isEmpty()) {

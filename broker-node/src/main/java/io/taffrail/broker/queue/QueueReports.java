@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queue;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.QueueDescription;
 import java.util.List;
@@ -75,9 +76,6 @@ public final class QueueReports {
 
     private static HealthProblem notice(QueueDescription queue) {
         String advice = "%s. 'taffrail queue describe %s' shows its tasks";
-        return HealthProblem.newBuilder()
-                .setSummary("queue %s is held up".formatted(queue.getQueue()))
-                .setAdvice(advice.formatted(queue.getProblem(), queue.getQueue()))
-                .build();
+        return HealthKind.QUEUE_HELD_UP.problem("queue %s is held up".formatted(queue.getQueue()), advice.formatted(queue.getProblem(), queue.getQueue()));
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
@@ -61,7 +62,8 @@ final class ClusterUpkeep {
     private final Set<Integer> givenUpAsFull = new HashSet<>();
     private final Set<Integer> filledBefore = ConcurrentHashMap.newKeySet();
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
-    private volatile String lastRefusal = "";
+    private volatile String lastRefusal = ""; // empty once moves start again
+private volatile List<HealthProblem> stuckDrains = List.of();
     private int drainTurn;
     private long nextLook;
     private long nextBalance;
@@ -86,7 +88,7 @@ final class ClusterUpkeep {
     }
 
     /** Ends the work, because this controller is no longer the active one. */
-    void end() {
+    void end() { stuckDrains = List.of(); lastRefusal = "";
         survey.reset();
     }
 
@@ -95,7 +97,10 @@ final class ClusterUpkeep {
         return survey.latest();
     }
 
-    /** Proposes the work that is due. Must be called often. */
+    /** Returns a notice for each decommissioning that can start no further move. Any thread. */
+List<HealthProblem> stuckDrains() { return stuckDrains; }
+
+/** Proposes the work that is due. Must be called often. */
     void tick(long now) {
         if ((now - nextLook < 0 && !survey.hasAnswer()) || !asked.isDone()) {
             return;
@@ -117,12 +122,17 @@ final class ClusterUpkeep {
         asked =
                 CompletableFuture.allOf(
                                 commands.stream()
-                                        .map(admission::propose)
+                                        .map(this::propose)
                                         .toArray(CompletableFuture<?>[]::new))
                         .exceptionally(this::tryAgainLater);
     }
 
-    private Void tryAgainLater(Throwable failure) {
+    private CompletableFuture<?> propose(Command command) {
+CompletableFuture<?> applied = admission.propose(command);
+return command instanceof Command.DrainBroker ? applied.thenRun(() -> lastRefusal = "") : applied;
+}
+
+private Void tryAgainLater(Throwable failure) {
         Optional<String> noRoom =
                 StatusTranslator.fromException(failure)
                         .filter(refusal -> refusal.error() == LogError.TOO_MANY_REPLICAS)
@@ -168,7 +178,7 @@ final class ClusterUpkeep {
         unable.forEach(id -> unableSince.putIfAbsent(id, now));
         if (state.image().brokers().stream().noneMatch(BrokerEntry::decommissioning)) {
             givenUpAsFull.clear();
-            filledBefore.clear();
+            filledBefore.clear(); lastRefusal = "";
         }
         givenUpAsFull.stream().filter(id -> !unable.contains(id)).forEach(filledBefore::add);
         List<Integer> givenUp = new ArrayList<>();
@@ -213,14 +223,16 @@ final class ClusterUpkeep {
             return List.of();
         }
         List<Command> drains = new ArrayList<>();
-        for (BrokerEntry broker : state.image().brokers()) {
-            if (broker.decommissioning()) {
-                drains.add(
-                        new Command.DrainBroker(
-                                broker.brokerId(), MOVES_AT_ONCE, givenUp, sizes.get()));
-            }
-        }
-        drains.removeIf(command -> !changesAnything(state, command));
+List<HealthProblem> stuck = new ArrayList<>();
+for (BrokerEntry broker : state.image().brokers()) {
+if (!broker.decommissioning()) { continue; }
+Command.DrainBroker drain = new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE, givenUp, sizes.get());
+if (changesAnything(state, drain)) {
+drains.add(drain);
+if (!lastRefusal.isEmpty()) { stuck.add(StuckDrains.notice(drain, lastRefusal)); }
+} else { StuckDrains.withoutTarget(state, drain, this::mayGiveUp).ifPresent(stuck::add); }
+}
+stuckDrains = List.copyOf(stuck);
         if (drains.isEmpty() || sizes.get().disks().isEmpty()) {
             return drains;
         }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import java.util.function.Supplier;
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import com.google.protobuf.Message;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -48,7 +50,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
     private final AssignmentPlans plans;
     private final SessionDuties sessions;
     private final TopicRequests topicRequests;
-    private final QuorumReport quorum;
+    private final Supplier<DescribeQuorumResponse> quorum;
     private final SoftwareSurvey survey;
     private final Clock clock;
 
@@ -59,7 +61,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
             AssignmentPlans plans,
             SessionDuties sessions,
             TopicRequests topicRequests,
-            QuorumReport quorum,
+            Supplier<DescribeQuorumResponse> quorum,
             SoftwareSurvey survey,
             Clock clock) {
         this.proposer = proposer;
@@ -218,10 +220,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                 () -> {
                     requireActive();
                     return CompletableFuture.completedFuture(
-                            quorum.describe().toBuilder()
-                                    .addAllSharedNodeIds(sessions.sharedNodeIds())
-                                    .addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds())
-                                    .build());
+                            quorum.get());
                 },
                 described -> DescribeControllersResponse.newBuilder().setQuorum(described).build());
     }

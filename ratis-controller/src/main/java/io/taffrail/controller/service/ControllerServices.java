@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.grpc.BindableService;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.ControllerSettings;
@@ -44,6 +45,8 @@ public final class ControllerServices implements AutoCloseable {
     private final MetadataFeed feed;
     private final SessionDuties sessions;
     private final ActiveDuties duties;
+private final ClusterUpkeep upkeep;
+private final QuorumReport report;
     private final List<BindableService> services;
 
     /**
@@ -87,7 +90,8 @@ public final class ControllerServices implements AutoCloseable {
                         executors.probes(),
                         probe,
                         settings.replaceLostDisks());
-        ClusterUpkeep upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
+        this.report = new QuorumReport(quorum, settings.nodeId());
+this.upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
         this.duties =
                 new ActiveDuties(
                         quorum, proposer, sessions, upkeep, settings.topicDefaults(), clock);
@@ -103,7 +107,7 @@ public final class ControllerServices implements AutoCloseable {
                                         settings.defaultPartitions(),
                                         settings.defaultReplicationFactor(),
                                         topicIds),
-                                new QuorumReport(quorum, settings.nodeId()),
+                                this::describe,
                                 new SoftwareSurvey(quorum::members, connections),
                                 clock),
                         feed);
@@ -180,7 +184,12 @@ public final class ControllerServices implements AutoCloseable {
         return duties.active();
     }
 
-    /** Returns the member. Its state is empty until one is attached. */
+    /** Returns the group, and the problems that only the active controller knows. Any thread. */
+public DescribeQuorumResponse describe() {
+ return report.describe().toBuilder().addAllSharedNodeIds(sessions.sharedNodeIds()).addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds()).addAllStuckDecommissions(upkeep.stuckDrains()).build();
+}
+
+/** Returns the member. Its state is empty until one is attached. */
     public Quorum quorum() {
         return quorum;
     }
