@@ -668,3 +668,17 @@ tests:
         exp_samples:
           - labels: ALERTS{alertname="TaffrailQueueNearRetention", alertstate="firing", severity="warning", queue="mail"}
             value: 1
+
+  - name: TaffrailSecurityReloadFailing
+    interval: 1m
+    input_series:
+      - series: taffrail_security_reload_failing{instance="n1:9652"}
+        values: 0 1x12
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailSecurityReloadFailing", alertstate="firing"}
+        eval_time: 10m
+      - expr: ALERTS{alertname="TaffrailSecurityReloadFailing"}
+        eval_time: 12m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailSecurityReloadFailing", alertstate="firing", severity="warning", instance="n1:9652"}
+            value: 1

@@ -513,3 +513,15 @@ groups:
           runbook: >-
             The node's log names each subject and date. Renew these certificates.
           manual: docs/operations.md#taffrailclientcertificateexpiressoon
+
+      - alert: TaffrailSecurityReloadFailing
+        expr: taffrail_security_reload_failing > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The node {{ $labels.instance }} cannot load its TLS files or the keys for tokens.
+          description: It uses those that it had. After a day without the keys of the issuer, it refuses all tokens.
+          runbook: >-
+            The label `source` says which, and the log of the node says why. Repair the files, or the connection to the issuer.
+          manual: docs/operations.md#taffrailsecurityreloadfailing

@@ -1,28 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.api;
 
-import java.util.Locale;
 import io.taffrail.api.v1.HealthProblem;
+import java.util.Locale;
 
 /**
- * Kinds of the problems and notices that a cluster's health can name. Each is a series of the metric {@code taffrail_health_findings}, and needs an alert, which {@code HealthAlertsTest} checks. The labels are public, so never rename a constant.
+ * Kinds of the problems and notices that a cluster's health can name. Each is a series of the
+ * metric {@code taffrail_health_findings}, and needs an alert, which {@code HealthAlertsTest}
+ * checks. The labels are public, so never rename a constant.
  */
 public enum HealthKind {
     // Known to the controllers
-    NO_ACTIVE_CONTROLLER, CONTROLLER_SILENT, TWO_CONTROLLERS, SHARED_NODE_ID, NO_BROKERS,
-    BROKER_FENCED, BROKER_OUT_OF_SYNC, DISK_MISSING, DISK_FAILING, DISK_FULL,
-    PARTITIONS_OFFLINE, PARTITIONS_UNDER_MIN_ISR, PARTITIONS_UNDER_REPLICATED, PARTITIONS_LACK_REPLICAS, PARTITIONS_CONTRADICTED,
-    REPLICAS_FAULTY, POSSIBLE_LOSS, UNFINISHED_WRITE_DROPPED, MOVES_STALLED, DECOMMISSION_STUCK, REPAIRS_THROTTLED, UPGRADE_NOT_FINALIZED, RACK_RISK,
+    NO_ACTIVE_CONTROLLER,
+    CONTROLLER_SILENT,
+    TWO_CONTROLLERS,
+    SHARED_NODE_ID,
+    NO_BROKERS,
+    BROKER_FENCED,
+    BROKER_OUT_OF_SYNC,
+    DISK_MISSING,
+    DISK_FAILING,
+    DISK_FULL,
+    PARTITIONS_OFFLINE,
+    PARTITIONS_UNDER_MIN_ISR,
+    PARTITIONS_UNDER_REPLICATED,
+    PARTITIONS_LACK_REPLICAS,
+    PARTITIONS_CONTRADICTED,
+    REPLICAS_FAULTY,
+    POSSIBLE_LOSS,
+    UNFINISHED_WRITE_DROPPED,
+    MOVES_STALLED,
+    DECOMMISSION_STUCK,
+    REPAIRS_THROTTLED,
+    UPGRADE_NOT_FINALIZED,
+    RACK_RISK,
 
     // Known to one broker
-    COPIES_PAUSED, DAMAGE_FOUND, JOURNAL_NOT_IN_USE, COMPACTION_FAILING, QUEUE_HELD_UP,
-    TIER_STORE_FAILING, TIER_UPLOADS_BEHIND, TIER_OBJECTS_DAMAGED, KAFKA_BATCH_UNREADABLE, KAFKA_BATCH_LIMIT;
+    COPIES_PAUSED,
+    DAMAGE_FOUND,
+    JOURNAL_NOT_IN_USE,
+    COMPACTION_FAILING,
+    QUEUE_HELD_UP,
+    TIER_STORE_FAILING,
+    TIER_UPLOADS_BEHIND,
+    TIER_OBJECTS_DAMAGED,
+    KAFKA_BATCH_UNREADABLE,
+    KAFKA_BATCH_LIMIT,
+    CLIENT_CERTIFICATES_EXPIRING,
+    SECURITY_RELOAD_FAILING;
 
     /** Returns the name in the API and in the metric. */
-    public String label() { return name().toLowerCase(Locale.ROOT); }
+    public String label() {
+        return name().toLowerCase(Locale.ROOT);
+    }
 
     /** Returns a problem or a notice of this kind. */
     public HealthProblem problem(String summary, String advice) {
-        return HealthProblem.newBuilder().setKind(label()).setSummary(summary).setAdvice(advice).build();
+        return HealthProblem.newBuilder()
+                .setKind(label())
+                .setSummary(summary)
+                .setAdvice(advice)
+                .build();
     }
 }

@@ -17,10 +17,13 @@ import java.util.List;
  * versions.
  */
 public final class HealthVerdicts {
-    public static final HealthProblem NO_CONTROLLER = HealthKind.NO_ACTIVE_CONTROLLER.problem("no controller is active", "topics cannot be created or changed, and leaders cannot be elected, until a"
-+ " majority of the controllers is running");
+    public static final HealthProblem NO_CONTROLLER =
+            HealthKind.NO_ACTIVE_CONTROLLER.problem(
+                    "no controller is active",
+                    "topics cannot be created or changed, and leaders cannot be elected, until a"
+                            + " majority of the controllers is running");
 
-private static final long SILENT_SECONDS = 10;
+    private static final long SILENT_SECONDS = 10;
     private static final String SLOW_DISK =
             "its last report says that a write or an fsync hangs. A running broker continues by"
                     + " itself when its disk answers";
@@ -44,7 +47,10 @@ private static final long SILENT_SECONDS = 10;
             verdict.found.addProblems(NO_CONTROLLER);
         }
         if (cluster.getBrokersCount() == 0) {
-            verdict.add(HealthKind.NO_BROKERS, "no broker has joined the cluster yet", "it is probably still starting");
+            verdict.add(
+                    HealthKind.NO_BROKERS,
+                    "no broker has joined the cluster yet",
+                    "it is probably still starting");
         }
         verdict.addPartitions(cluster.getHealth());
         quorum.getMissingDiskBrokerIdsList().forEach(verdict::addMissingDisk);
@@ -71,17 +77,20 @@ private static final long SILENT_SECONDS = 10;
 
     private void addPartitions(ClusterHealth health) {
         add(
-                HealthKind.PARTITIONS_OFFLINE, health.getLeaderlessPartitionCount(),
+                HealthKind.PARTITIONS_OFFLINE,
+                health.getLeaderlessPartitionCount(),
                 "partition",
                 "without a leader",
                 "clients cannot read or write there until a leader is elected");
         add(
-                HealthKind.PARTITIONS_UNDER_MIN_ISR, health.getUnderMinIsrPartitionCount(),
+                HealthKind.PARTITIONS_UNDER_MIN_ISR,
+                health.getUnderMinIsrPartitionCount(),
                 "partition",
                 "with fewer in-sync replicas than min.insync.replicas",
                 "writes with acks=all fail");
         add(
-                HealthKind.PARTITIONS_CONTRADICTED, health.getContradictedPartitionCount(),
+                HealthKind.PARTITIONS_CONTRADICTED,
+                health.getContradictedPartitionCount(),
                 "partition",
                 "whose leader lacks committed records that another replica has",
                 "the leader's disk was probably set back to an earlier state. If this problem"
@@ -89,13 +98,15 @@ private static final long SILENT_SECONDS = 10;
                         + " Choose the one to keep with 'taffrail cluster elect --unclean --topic"
                         + " TOPIC --leader BROKER'");
         add(
-                HealthKind.REPLICAS_FAULTY, health.getFaultyReplicaCount(),
+                HealthKind.REPLICAS_FAULTY,
+                health.getFaultyReplicaCount(),
                 "replica",
                 "reported as suspect, corrupt or lost",
                 "the leader sends the data again%s. 'taffrail topic describe' shows the affected replicas"
                         .formatted(allHaveLeaders ? "" : ", once the partition has one"));
         add(
-                HealthKind.PARTITIONS_UNDER_REPLICATED, health.getUnderReplicatedPartitionCount(),
+                HealthKind.PARTITIONS_UNDER_REPLICATED,
+                health.getUnderReplicatedPartitionCount(),
                 "partition",
                 "with a replica that is not in sync",
                 "the cluster tolerates fewer failures");
@@ -103,7 +114,8 @@ private static final long SILENT_SECONDS = 10;
 
     private void addMissingDisk(int brokerId) {
         add(
-                HealthKind.DISK_MISSING, "broker " + brokerId + " has started without the disk that has its replicas",
+                HealthKind.DISK_MISSING,
+                "broker " + brokerId + " has started without the disk that has its replicas",
                 "mount that disk. If it is lost for good, run 'taffrail cluster replace-disk %d'"
                         .formatted(brokerId));
     }
@@ -113,17 +125,22 @@ private static final long SILENT_SECONDS = 10;
         boolean fenced = broker.getState() == BrokerState.BROKER_STATE_FENCED;
         if (slowDisk || !broker.getDiskProblem().isEmpty()) {
             add(
-                    HealthKind.DISK_FAILING, fenced ? name + " is fenced" : name,
+                    HealthKind.DISK_FAILING,
+                    fenced ? name + " is fenced" : name,
                     broker.getDiskProblem().isEmpty() ? SLOW_DISK : broker.getDiskProblem());
             return; // the rest follows from it
         }
         if (fenced) {
             add(
-                    HealthKind.BROKER_FENCED, name + " is fenced",
+                    HealthKind.BROKER_FENCED,
+                    name + " is fenced",
                     "it is starting, has stopped, or cannot be reached. Start it, or read its log");
         }
         if (broker.getReadOnly()) {
-            add(HealthKind.DISK_FULL, name + " is read-only", "its disk is full. Free some space there");
+            add(
+                    HealthKind.DISK_FULL,
+                    name + " is read-only",
+                    "its disk is full. Free some space there");
         }
         int behind = broker.getOutOfSyncReplicaCount();
         if (behind > 0 && broker.getState() == BrokerState.BROKER_STATE_ACTIVE) {
@@ -136,12 +153,14 @@ private static final long SILENT_SECONDS = 10;
         String verb = count == 1 ? "is" : "are";
         if (allHaveLeaders) {
             add(
-                    HealthKind.BROKER_OUT_OF_SYNC, broker + " is catching up",
+                    HealthKind.BROKER_OUT_OF_SYNC,
+                    broker + " is catching up",
                     "%d of its replicas %s not in sync yet. 'taffrail topic describe' shows the progress"
                             .formatted(count, verb));
         } else {
             add(
-                    HealthKind.BROKER_OUT_OF_SYNC, "%d of the replicas of %s %s not in sync".formatted(count, broker, verb),
+                    HealthKind.BROKER_OUT_OF_SYNC,
+                    "%d of the replicas of %s %s not in sync".formatted(count, broker, verb),
                     "a replica cannot catch up while its partition has no leader. 'taffrail topic"
                             + " describe' shows the leaders");
         }
@@ -149,7 +168,8 @@ private static final long SILENT_SECONDS = 10;
 
     private void addSharedNodeId(SharedNodeId shared) {
         add(
-                HealthKind.SHARED_NODE_ID, "two running nodes use the id %d, at %s and %s"
+                HealthKind.SHARED_NODE_ID,
+                "two running nodes use the id %d, at %s and %s"
                         .formatted(
                                 shared.getNodeId(),
                                 shared.getApiAddress(),
@@ -162,14 +182,16 @@ private static final long SILENT_SECONDS = 10;
             long seconds = peer.getSinceLastContact().getSeconds();
             if (ids.contains(peer.getNodeId()) && seconds >= SILENT_SECONDS) {
                 add(
-                        HealthKind.CONTROLLER_SILENT, "controller %d has not answered the active controller for %d s"
+                        HealthKind.CONTROLLER_SILENT,
+                        "controller %d has not answered the active controller for %d s"
                                 .formatted(peer.getNodeId(), seconds),
                         "the cluster tolerates fewer failures");
             }
         }
         if (ids.size() == 2) {
             add(
-                    HealthKind.TWO_CONTROLLERS, "only 2 controllers",
+                    HealthKind.TWO_CONTROLLERS,
+                    "only 2 controllers",
                     "if one of them fails, the other has no majority. Topics then cannot be created"
                             + " or changed, and leaders cannot be elected. Add a third controller"
                             + " with 'taffrail cluster add-controller'");

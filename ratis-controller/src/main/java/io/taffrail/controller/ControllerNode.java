@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller;
 
-import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.grpc.BindableService;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
 import io.taffrail.controller.membership.Formation;
 import io.taffrail.controller.membership.Formation.Stage;
@@ -334,9 +334,11 @@ public final class ControllerNode implements AutoCloseable {
     }
 
     /** Calls {@link ControllerServices#describe}. */
-public DescribeQuorumResponse describe() { return controller.describe(); }
+    public DescribeQuorumResponse describe() {
+        return controller.describe();
+    }
 
-/** Calls {@link ControllerServices#onServerStalled}. */
+    /** Calls {@link ControllerServices#onServerStalled}. */
     public void onServerStalled() {
         controller.onServerStalled();
     }

@@ -43,7 +43,11 @@ public final class AssignmentHealth {
                                 topics.size() > 1 ? ", and do the same for the other topics" : "");
         return Optional.of(
                 describe(
-                        HealthKind.PARTITIONS_LACK_REPLICAS, lacking, "with fewer replicas than the replication factor", advice, image));
+                        HealthKind.PARTITIONS_LACK_REPLICAS,
+                        lacking,
+                        "with fewer replicas than the replication factor",
+                        advice,
+                        image));
     }
 
     /**
@@ -66,7 +70,13 @@ public final class AssignmentHealth {
                         : "the brokers "
                                 + awaited
                                 + " are down, full or without their disk. Repair or decommission them, or run 'taffrail cluster reassign' with --to or --cancel";
-        return Optional.of(describe(HealthKind.MOVES_STALLED, stalled, "whose reassignment cannot end", advice, image));
+        return Optional.of(
+                describe(
+                        HealthKind.MOVES_STALLED,
+                        stalled,
+                        "whose reassignment cannot end",
+                        advice,
+                        image));
     }
 
     /**
@@ -89,7 +99,8 @@ public final class AssignmentHealth {
                 ? Optional.empty()
                 : Optional.of(
                         describe(
-                                HealthKind.REPAIRS_THROTTLED, slowed,
+                                HealthKind.REPAIRS_THROTTLED,
+                                slowed,
                                 "catching up under the throttle of a reassignment",
                                 advice,
                                 image));
@@ -107,8 +118,12 @@ public final class AssignmentHealth {
         return image.topicIdsByName().values().stream().map(id -> image.topic(id).orElseThrow());
     }
 
-    private static HealthProblem describe(HealthKind kind, 
-            List<PartitionEntry> partitions, String state, String advice, MetadataImage image) {
+    private static HealthProblem describe(
+            HealthKind kind,
+            List<PartitionEntry> partitions,
+            String state,
+            String advice,
+            MetadataImage image) {
         int count = partitions.size();
         List<String> names = new ArrayList<>();
         for (PartitionEntry each : partitions.subList(0, Math.min(NAMED, count))) {

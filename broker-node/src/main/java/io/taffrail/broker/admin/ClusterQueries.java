@@ -15,7 +15,6 @@ import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.forward.ForwardedCalls;
 import io.taffrail.broker.forward.Forwarding;
@@ -107,7 +106,9 @@ final class ClusterQueries {
                 cluster.hasActiveControllerId()
                         ? controller.describeQuorum(atMost).exceptionally(thrown -> unknown)
                         : CompletableFuture.completedFuture(unknown);
-        return quorum.thenCombine(storageReports(image), (found, reports) -> ClusterVerdict.of(image, cluster, found, reports))
+        return quorum.thenCombine(
+                        storageReports(image),
+                        (found, reports) -> ClusterVerdict.of(image, cluster, found, reports))
                 .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
     }
 
@@ -149,8 +150,6 @@ final class ClusterQueries {
                 .thenApply(
                         all -> answers.stream().flatMap(answer -> answer.join().stream()).toList());
     }
-
-    
 
     private BrokerSummary summary(
             BrokerEntry broker, Map<Integer, Integer> outOfSync, int replicas) {

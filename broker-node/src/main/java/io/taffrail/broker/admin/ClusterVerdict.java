@@ -2,20 +2,25 @@
 package io.taffrail.broker.admin;
 
 import io.taffrail.api.internal.v1.DescribeStorageResponse;
-import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.api.v1.HealthVerdict;
-import java.util.Map;
-import io.taffrail.api.v1.QuorumRole;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
+import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.QuorumPeer;
+import io.taffrail.api.v1.QuorumRole;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
+import java.util.Map;
+
 /** Verdict on a cluster's health from all its sources, for the API and for the metric. Pure. */
 public final class ClusterVerdict {
     private ClusterVerdict() {}
 
-    static HealthVerdict of(MetadataImage image, DescribeClusterResponse cluster, DescribeQuorumResponse quorum, List<DescribeStorageResponse> reports) {
+    static HealthVerdict of(
+            MetadataImage image,
+            DescribeClusterResponse cluster,
+            DescribeQuorumResponse quorum,
+            List<DescribeStorageResponse> reports) {
         HealthVerdict.Builder verdict = LossVerdict.of(PartitionLoss.in(image), cluster, quorum);
         reports.forEach(report -> verdict.mergeFrom(ofBroker(report)));
         HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
@@ -24,30 +29,45 @@ public final class ClusterVerdict {
         AssignmentHealth.throttledRepairs(image).ifPresent(verdict::addNotices);
         return verdict.addAllNotices(quorum.getStuckDecommissionsList())
                 .addAllNotices(HealthNotices.ofRacks(image, cluster.getControllerIdsList()))
-                .setHealthy(verdict.getProblemsCount() == 0).build();
+                .setHealthy(verdict.getProblemsCount() == 0)
+                .build();
     }
 
     /** Returns the part that the active controller knows without asking a broker. */
     public static HealthVerdict ofController(MetadataImage image, DescribeQuorumResponse quorum) {
-        DescribeClusterResponse.Builder cluster = DescribeClusterResponse.newBuilder()
-                .setActiveControllerId(quorum.getLeaderId()).setFeatureLevel(image.featureLevel()).setHealth(HealthFigures.of(image));
-        quorum.getPeersList().stream().filter(peer -> peer.getRole() != QuorumRole.QUORUM_ROLE_STAGED)
-                .map(QuorumPeer::getNodeId).distinct().forEach(cluster::addControllerIds);
+        DescribeClusterResponse.Builder cluster =
+                DescribeClusterResponse.newBuilder()
+                        .setActiveControllerId(quorum.getLeaderId())
+                        .setFeatureLevel(image.featureLevel())
+                        .setHealth(HealthFigures.of(image));
+        quorum.getPeersList().stream()
+                .filter(peer -> peer.getRole() != QuorumRole.QUORUM_ROLE_STAGED)
+                .map(QuorumPeer::getNodeId)
+                .distinct()
+                .forEach(cluster::addControllerIds);
         Map<Integer, Integer> outOfSync = HealthFigures.outOfSync(image);
         for (BrokerEntry broker : image.brokers()) {
-            cluster.addBrokers(BrokerDescriptions.summary(broker).toBuilder()
-                    .setOutOfSyncReplicaCount(outOfSync.getOrDefault(broker.brokerId(), 0))
-                    .setDiskProblem(DiskProblem.recorded(broker, image).orElse("")));
+            cluster.addBrokers(
+                    BrokerDescriptions.summary(broker).toBuilder()
+                            .setOutOfSyncReplicaCount(outOfSync.getOrDefault(broker.brokerId(), 0))
+                            .setDiskProblem(DiskProblem.recorded(broker, image).orElse("")));
         }
         return of(image, cluster.build(), quorum, List.of());
     }
 
     /** Returns the part that only one broker knows. */
     static HealthVerdict ofBroker(DescribeStorageResponse report) {
-        HealthVerdict.Builder verdict = HealthVerdict.newBuilder().addAllProblems(report.getTierProblemsList())
-                .addAllNotices(report.getQueueNoticesList()).addAllNotices(report.getDiskNoticesList());
-        if (report.hasCompactionProblem()) { verdict.addProblems(report.getCompactionProblem()); }
-        if (report.hasJournalNotice()) { verdict.addNotices(report.getJournalNotice()); }
+        HealthVerdict.Builder verdict =
+                HealthVerdict.newBuilder()
+                        .addAllProblems(report.getTierProblemsList())
+                        .addAllNotices(report.getQueueNoticesList())
+                        .addAllNotices(report.getDiskNoticesList());
+        if (report.hasCompactionProblem()) {
+            verdict.addProblems(report.getCompactionProblem());
+        }
+        if (report.hasJournalNotice()) {
+            verdict.addNotices(report.getJournalNotice());
+        }
         return verdict.setHealthy(verdict.getProblemsCount() == 0).build();
     }
 }

@@ -29,7 +29,8 @@ final class HealthNotices {
                         .map(BrokerEntry::brokerId)
                         .toList();
         return notice(
-                HealthKind.UPGRADE_NOT_FINALIZED, "the upgrade from feature level %d to %d is not finalized"
+                HealthKind.UPGRADE_NOT_FINALIZED,
+                "the upgrade from feature level %d to %d is not finalized"
                         .formatted(image.featureLevel(), newest),
                 "the features of the new version are off. "
                         + (older.isEmpty() ? "Run" : "Upgrade the brokers " + older + ", then run")
@@ -64,16 +65,19 @@ final class HealthNotices {
             case OFF, IN_USE -> Optional.empty();
             case FULL ->
                     notice(
-                            HealthKind.JOURNAL_NOT_IN_USE, journal + " is full",
+                            HealthKind.JOURNAL_NOT_IN_USE,
+                            journal + " is full",
                             effect + "If this lasts, free some disk space or raise journal.bytes");
             case FAILED -> notice(HealthKind.JOURNAL_NOT_IN_USE, journal + " has failed", restart);
             case KEPT ->
-                    notice(HealthKind.JOURNAL_NOT_IN_USE, journal + " is kept for the next start after an I/O error", restart);
+                    notice(
+                            HealthKind.JOURNAL_NOT_IN_USE,
+                            journal + " is kept for the next start after an I/O error",
+                            restart);
         };
     }
 
     private static Optional<HealthProblem> notice(HealthKind kind, String summary, String advice) {
-        return Optional.of(
-                kind.problem(summary, advice));
+        return Optional.of(kind.problem(summary, advice));
     }
 }

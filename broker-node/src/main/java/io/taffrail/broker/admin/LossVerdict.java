@@ -82,15 +82,19 @@ final class LossVerdict {
                         .limit(NAMED)
                         .map(LossVerdict::name)
                         .collect(Collectors.joining(", "));
-        HealthKind kind = alike.get(0).needsOperator() ? HealthKind.POSSIBLE_LOSS : HealthKind.UNFINISHED_WRITE_DROPPED;
-return kind.problem(
-                        "%d partition%s %s (%s%s)"
-                                .formatted(
-                                        alike.size(),
-                                        alike.size() == 1 ? "" : "s",
-                                        state(cause),
-                                        names,
-                                        alike.size() > NAMED ? ", ..." : ""), advice(cause) + ", run " + command);
+        HealthKind kind =
+                alike.get(0).needsOperator()
+                        ? HealthKind.POSSIBLE_LOSS
+                        : HealthKind.UNFINISHED_WRITE_DROPPED;
+        return kind.problem(
+                "%d partition%s %s (%s%s)"
+                        .formatted(
+                                alike.size(),
+                                alike.size() == 1 ? "" : "s",
+                                state(cause),
+                                names,
+                                alike.size() > NAMED ? ", ..." : ""),
+                advice(cause) + ", run " + command);
     }
 
     private static String name(PartitionLoss loss) {

@@ -32,8 +32,8 @@ public final class PausedCopies {
         }
         return Optional.of(
                 HealthKind.COPIES_PAUSED.problem(
-                                "broker %d lacks the disk space to copy %d new replica%s"
-                                        .formatted(brokerId, paused, paused == 1 ? "" : "s"), 
-                                "the reassignments wait. Free some space there, or run 'taffrail cluster reassign' with --to or --cancel"));
+                        "broker %d lacks the disk space to copy %d new replica%s"
+                                .formatted(brokerId, paused, paused == 1 ? "" : "s"),
+                        "the reassignments wait. Free some space there, or run 'taffrail cluster reassign' with --to or --cancel"));
     }
 }

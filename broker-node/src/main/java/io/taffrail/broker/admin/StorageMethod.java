@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import io.taffrail.api.v1.HealthVerdict;
-import io.taffrail.api.HealthKind;
 import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.DescribeStorageRequest;
 import io.taffrail.api.internal.v1.DescribeStorageResponse;
@@ -12,6 +11,7 @@ import io.taffrail.api.internal.v1.ProbeStoreRequest;
 import io.taffrail.api.internal.v1.ProbeStoreResponse;
 import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.LostRange;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.connection.InvalidArgument;
@@ -140,9 +140,11 @@ public final class StorageMethod {
     }
 
     /** Returns the problems and notices that this broker contributes to the cluster's health. */
-public HealthVerdict health() { return ClusterVerdict.ofBroker(describe(DescribeStorageRequest.getDefaultInstance())); }
+    public HealthVerdict health() {
+        return ClusterVerdict.ofBroker(describe(DescribeStorageRequest.getDefaultInstance()));
+    }
 
-private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
+    private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
         if (request.getStoreId().size() != TopicId.BYTES) {
             throw InvalidArgument.of("store_id", "must have 16 bytes");
         }
@@ -187,11 +189,8 @@ private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {
         String others = failures.size() == 1 ? "" : " and " + (failures.size() - 1) + " more";
         return Optional.of(
                 HealthKind.COMPACTION_FAILING.problem(
-                                "broker "
-                                        + brokerId
-                                        + " cannot compact "
-                                        + first.partition()
-                                        + others, first.reason() + ". " + first.remedy()));
+                        "broker " + brokerId + " cannot compact " + first.partition() + others,
+                        first.reason() + ". " + first.remedy()));
     }
 
     private LogDamage describe(TopicId topicId, int partition) {

@@ -44,9 +44,9 @@ public final class RecentDamage {
         }
         return Optional.of(
                 HealthKind.DAMAGE_FOUND.problem(
-                                "broker %d has found %d of its replicas damaged or unreadable in the last 24 hours"
-                                        .formatted(brokerId, count), 
-                                "its log names the files. Check its disk, even if the replicas were repaired"));
+                        "broker %d has found %d of its replicas damaged or unreadable in the last 24 hours"
+                                .formatted(brokerId, count),
+                        "its log names the files. Check its disk, even if the replicas were repaired"));
     }
 
     private void expire() {

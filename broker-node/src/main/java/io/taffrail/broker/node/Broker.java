@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.api.v1.HealthProblem;
-import io.taffrail.api.v1.HealthVerdict;
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.coordinator.calls.GroupFigures;
@@ -122,13 +122,20 @@ public final class Broker implements AutoCloseable {
         return services.groupFigures();
     }
 
-    /** Adds the notices of another part of the node to the cluster's health. The source must not block. */
-void addNotices(Supplier<List<HealthProblem>> source) { services.addNotices(source); }
+    /**
+     * Adds the notices of another part of the node to the cluster's health. The source must not
+     * block.
+     */
+    void addNotices(Supplier<List<HealthProblem>> source) {
+        services.addNotices(source);
+    }
 
-/** Returns the problems and notices that only this broker knows. */
-HealthVerdict health() { return services.health(); }
+    /** Returns the problems and notices that only this broker knows. */
+    HealthVerdict health() {
+        return services.health();
+    }
 
-QueueReports queueReports() {
+    QueueReports queueReports() {
         return services.queueReports();
     }
 

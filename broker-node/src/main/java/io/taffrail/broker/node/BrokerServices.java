@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import java.util.concurrent.CopyOnWriteArrayList;
-import io.taffrail.api.v1.HealthVerdict;
-import java.util.function.Supplier;
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.NodeFacts;
@@ -46,6 +44,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /** gRPC services of a broker, for clients and other brokers. */
@@ -62,8 +62,8 @@ final class BrokerServices implements AutoCloseable {
     private final Reachability reachability;
     private final QueueService queues;
     private final GroupService groups;
-private final StorageMethod storage;
-private final List<Supplier<List<HealthProblem>>> noticeSources = new CopyOnWriteArrayList<>();
+    private final StorageMethod storage;
+    private final List<Supplier<List<HealthProblem>>> noticeSources = new CopyOnWriteArrayList<>();
     private final List<ServerServiceDefinition> definitions;
 
     /**
@@ -104,7 +104,8 @@ private final List<Supplier<List<HealthProblem>>> noticeSources = new CopyOnWrit
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
         noticeSources.add(() -> diskNotices(disk));
-storage = new StorageMethod(
+        storage =
+                new StorageMethod(
                         setting.brokerId(),
                         held.journal()::status,
                         held.replicas(),
@@ -275,8 +276,7 @@ storage = new StorageMethod(
                 .toList();
     }
 
-    private AdminMethods admin(
-            ProgressMethod progress, DataDirectoryWatch disk) {
+    private AdminMethods admin(ProgressMethod progress, DataDirectoryWatch disk) {
         return new AdminMethods(
                 links.cluster(),
                 controller,
@@ -322,11 +322,15 @@ storage = new StorageMethod(
         return groups.figures();
     }
 
-    void addNotices(Supplier<List<HealthProblem>> source) { noticeSources.add(source); }
+    void addNotices(Supplier<List<HealthProblem>> source) {
+        noticeSources.add(source);
+    }
 
-HealthVerdict health() { return storage.health(); }
+    HealthVerdict health() {
+        return storage.health();
+    }
 
-QueueReports queueReports() {
+    QueueReports queueReports() {
         return queues.reports();
     }
 

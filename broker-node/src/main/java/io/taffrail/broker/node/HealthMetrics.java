@@ -1,30 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.prometheus.metrics.model.registry.Collector;
 import io.prometheus.metrics.model.snapshots.GaugeSnapshot;
-import java.util.Collections;
-import io.taffrail.api.v1.HealthProblem;
-import io.taffrail.controller.ControllerNode;
-import io.taffrail.broker.admin.ClusterVerdict;
-import java.util.stream.Stream;
-import java.util.Optional;
-import io.taffrail.api.v1.HealthVerdict;
-import java.util.function.Supplier;
+import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.taffrail.api.HealthKind;
-import java.util.ArrayList;
 import io.taffrail.api.HealthVerdicts;
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
+import io.taffrail.broker.admin.ClusterVerdict;
+import io.taffrail.controller.ControllerNode;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import io.prometheus.metrics.model.registry.Collector;
-import io.prometheus.metrics.model.snapshots.GaugeSnapshot.GaugeDataPointSnapshot;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /**
- * Metric with one series for each {@link HealthKind}. It counts the very findings that health shows, so none can lack a metric. Thread-safe.
+ * Metric with one series for each {@link HealthKind}. It counts the very findings that health
+ * shows, so none can lack a metric. Thread-safe.
  */
 final class HealthMetrics implements Collector {
     private final List<Supplier<HealthVerdict>> sources;
 
-    HealthMetrics(List<Supplier<HealthVerdict>> sources) { this.sources = List.copyOf(sources); }
+    HealthMetrics(List<Supplier<HealthVerdict>> sources) {
+        this.sources = List.copyOf(sources);
+    }
 
     static HealthMetrics of(Optional<Broker> broker, Optional<ControllerNode> controller) {
         List<Supplier<HealthVerdict>> sources = new ArrayList<>();
@@ -34,19 +37,37 @@ final class HealthMetrics implements Collector {
     }
 
     private static HealthVerdict knownTo(ControllerNode controller) {
-        if (controller.active()) { return ClusterVerdict.ofController(controller.image(), controller.describe()); }
-        return controller.isLeaderless() ? HealthVerdict.newBuilder().addProblems(HealthVerdicts.NO_CONTROLLER).build() : HealthVerdict.getDefaultInstance();
+        if (controller.active()) {
+            return ClusterVerdict.ofController(controller.image(), controller.describe());
+        }
+        return controller.isLeaderless()
+                ? HealthVerdict.newBuilder().addProblems(HealthVerdicts.NO_CONTROLLER).build()
+                : HealthVerdict.getDefaultInstance();
     }
 
     @Override
     public GaugeSnapshot collect() {
-        List<String> found = sources.stream().map(Supplier::get)
-            .flatMap(each -> Stream.concat(each.getProblemsList().stream(), each.getNoticesList().stream()))
-            .map(HealthProblem::getKind).toList();
-        GaugeSnapshot.Builder gauge = GaugeSnapshot.builder().name("taffrail_health_findings")
-            .help("Problems and notices of the cluster's health. A broker counts its own, and the active controller those of the cluster");
+        List<String> found =
+                sources.stream()
+                        .map(Supplier::get)
+                        .flatMap(
+                                each ->
+                                        Stream.concat(
+                                                each.getProblemsList().stream(),
+                                                each.getNoticesList().stream()))
+                        .map(HealthProblem::getKind)
+                        .toList();
+        GaugeSnapshot.Builder gauge =
+                GaugeSnapshot.builder()
+                        .name("taffrail_health_findings")
+                        .help(
+                                "Problems and notices of the cluster's health. A broker counts its own, and the active controller those of the cluster");
         for (HealthKind kind : HealthKind.values()) {
-            gauge.dataPoint(new GaugeDataPointSnapshot(Collections.frequency(found, kind.label()), Labels.of("kind", kind.label()), null));
+            gauge.dataPoint(
+                    new GaugeDataPointSnapshot(
+                            Collections.frequency(found, kind.label()),
+                            Labels.of("kind", kind.label()),
+                            null));
         }
         return gauge.build();
     }

@@ -216,7 +216,7 @@ public final class Node implements AutoCloseable {
                         registry.getPrometheusRegistry()
                                 .register(new QueueMetrics(each.queueReports())));
         registry.getPrometheusRegistry().register(HealthMetrics.of(broker, controller));
-metrics.watch(this::isReady);
+        metrics.watch(this::isReady);
         metrics.watchFeatureLevel(this::image);
         metrics.show(config.replication().limits());
         if (broker.isEmpty()) {

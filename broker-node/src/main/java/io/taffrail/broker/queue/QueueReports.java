@@ -76,6 +76,8 @@ public final class QueueReports {
 
     private static HealthProblem notice(QueueDescription queue) {
         String advice = "%s. 'taffrail queue describe %s' shows its tasks";
-        return HealthKind.QUEUE_HELD_UP.problem("queue %s is held up".formatted(queue.getQueue()), advice.formatted(queue.getProblem(), queue.getQueue()));
+        return HealthKind.QUEUE_HELD_UP.problem(
+                "queue %s is held up".formatted(queue.getQueue()),
+                advice.formatted(queue.getProblem(), queue.getQueue()));
     }
 }

@@ -134,7 +134,8 @@ final class ChartTest {
                         "rules: logs",
                         "absent(up{cluster=\"default/taffrail\"})",
                         "The metric taffrail_partition_offline names")
-                .contains("taffrail_journal_state{cluster=\"default/taffrail\",state=~").doesNotContain("job=", "}{");
+                .contains("taffrail_journal_state{cluster=\"default/taffrail\",state=~")
+                .doesNotContain("job=", "}{");
         assertThat(manifest.custom().get("Certificate"))
                 .contains("commonName: \"node\"", "- logs.example.com", "name: internal-ca");
         assertThat(manifest.custom().get("GRPCRoute"))

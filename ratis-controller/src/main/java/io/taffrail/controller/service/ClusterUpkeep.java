@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.MisplacedLeaders;
@@ -63,7 +63,7 @@ final class ClusterUpkeep {
     private final Set<Integer> filledBefore = ConcurrentHashMap.newKeySet();
     private CompletableFuture<?> asked = CompletableFuture.completedFuture(null);
     private volatile String lastRefusal = ""; // empty once moves start again
-private volatile List<HealthProblem> stuckDrains = List.of();
+    private volatile List<HealthProblem> stuckDrains = List.of();
     private int drainTurn;
     private long nextLook;
     private long nextBalance;
@@ -88,7 +88,9 @@ private volatile List<HealthProblem> stuckDrains = List.of();
     }
 
     /** Ends the work, because this controller is no longer the active one. */
-    void end() { stuckDrains = List.of(); lastRefusal = "";
+    void end() {
+        stuckDrains = List.of();
+        lastRefusal = "";
         survey.reset();
     }
 
@@ -98,9 +100,11 @@ private volatile List<HealthProblem> stuckDrains = List.of();
     }
 
     /** Returns a notice for each decommissioning that can start no further move. Any thread. */
-List<HealthProblem> stuckDrains() { return stuckDrains; }
+    List<HealthProblem> stuckDrains() {
+        return stuckDrains;
+    }
 
-/** Proposes the work that is due. Must be called often. */
+    /** Proposes the work that is due. Must be called often. */
     void tick(long now) {
         if ((now - nextLook < 0 && !survey.hasAnswer()) || !asked.isDone()) {
             return;
@@ -128,11 +132,13 @@ List<HealthProblem> stuckDrains() { return stuckDrains; }
     }
 
     private CompletableFuture<?> propose(Command command) {
-CompletableFuture<?> applied = admission.propose(command);
-return command instanceof Command.DrainBroker ? applied.thenRun(() -> lastRefusal = "") : applied;
-}
+        CompletableFuture<?> applied = admission.propose(command);
+        return command instanceof Command.DrainBroker
+                ? applied.thenRun(() -> lastRefusal = "")
+                : applied;
+    }
 
-private Void tryAgainLater(Throwable failure) {
+    private Void tryAgainLater(Throwable failure) {
         Optional<String> noRoom =
                 StatusTranslator.fromException(failure)
                         .filter(refusal -> refusal.error() == LogError.TOO_MANY_REPLICAS)
@@ -178,7 +184,8 @@ private Void tryAgainLater(Throwable failure) {
         unable.forEach(id -> unableSince.putIfAbsent(id, now));
         if (state.image().brokers().stream().noneMatch(BrokerEntry::decommissioning)) {
             givenUpAsFull.clear();
-            filledBefore.clear(); lastRefusal = "";
+            filledBefore.clear();
+            lastRefusal = "";
         }
         givenUpAsFull.stream().filter(id -> !unable.contains(id)).forEach(filledBefore::add);
         List<Integer> givenUp = new ArrayList<>();
@@ -223,16 +230,23 @@ private Void tryAgainLater(Throwable failure) {
             return List.of();
         }
         List<Command> drains = new ArrayList<>();
-List<HealthProblem> stuck = new ArrayList<>();
-for (BrokerEntry broker : state.image().brokers()) {
-if (!broker.decommissioning()) { continue; }
-Command.DrainBroker drain = new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE, givenUp, sizes.get());
-if (changesAnything(state, drain)) {
-drains.add(drain);
-if (!lastRefusal.isEmpty()) { stuck.add(StuckDrains.notice(drain, lastRefusal)); }
-} else { StuckDrains.withoutTarget(state, drain, this::mayGiveUp).ifPresent(stuck::add); }
-}
-stuckDrains = List.copyOf(stuck);
+        List<HealthProblem> stuck = new ArrayList<>();
+        for (BrokerEntry broker : state.image().brokers()) {
+            if (!broker.decommissioning()) {
+                continue;
+            }
+            Command.DrainBroker drain =
+                    new Command.DrainBroker(broker.brokerId(), MOVES_AT_ONCE, givenUp, sizes.get());
+            if (changesAnything(state, drain)) {
+                drains.add(drain);
+                if (!lastRefusal.isEmpty()) {
+                    stuck.add(StuckDrains.notice(drain, lastRefusal));
+                }
+            } else {
+                StuckDrains.withoutTarget(state, drain, this::mayGiveUp).ifPresent(stuck::add);
+            }
+        }
+        stuckDrains = List.copyOf(stuck);
         if (drains.isEmpty() || sizes.get().disks().isEmpty()) {
             return drains;
         }

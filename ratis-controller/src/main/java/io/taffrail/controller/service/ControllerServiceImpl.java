@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import java.util.function.Supplier;
-import io.taffrail.api.v1.DescribeQuorumResponse;
 import com.google.protobuf.Message;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -24,6 +22,7 @@ import io.taffrail.api.internal.v1.ReportReplicaRequest;
 import io.taffrail.api.internal.v1.ReportReplicaResponse;
 import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.api.internal.v1.SessionResponse;
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.Decision;
@@ -35,6 +34,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Service of the active controller for brokers. It decodes requests, proposes commands and encodes
@@ -219,8 +219,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                 responses,
                 () -> {
                     requireActive();
-                    return CompletableFuture.completedFuture(
-                            quorum.get());
+                    return CompletableFuture.completedFuture(quorum.get());
                 },
                 described -> DescribeControllersResponse.newBuilder().setQuorum(described).build());
     }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.grpc.BindableService;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
@@ -45,8 +45,8 @@ public final class ControllerServices implements AutoCloseable {
     private final MetadataFeed feed;
     private final SessionDuties sessions;
     private final ActiveDuties duties;
-private final ClusterUpkeep upkeep;
-private final QuorumReport report;
+    private final ClusterUpkeep upkeep;
+    private final QuorumReport report;
     private final List<BindableService> services;
 
     /**
@@ -91,7 +91,7 @@ private final QuorumReport report;
                         probe,
                         settings.replaceLostDisks());
         this.report = new QuorumReport(quorum, settings.nodeId());
-this.upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
+        this.upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
         this.duties =
                 new ActiveDuties(
                         quorum, proposer, sessions, upkeep, settings.topicDefaults(), clock);
@@ -185,11 +185,15 @@ this.upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections
     }
 
     /** Returns the group, and the problems that only the active controller knows. Any thread. */
-public DescribeQuorumResponse describe() {
- return report.describe().toBuilder().addAllSharedNodeIds(sessions.sharedNodeIds()).addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds()).addAllStuckDecommissions(upkeep.stuckDrains()).build();
-}
+    public DescribeQuorumResponse describe() {
+        return report.describe().toBuilder()
+                .addAllSharedNodeIds(sessions.sharedNodeIds())
+                .addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds())
+                .addAllStuckDecommissions(upkeep.stuckDrains())
+                .build();
+    }
 
-/** Returns the member. Its state is empty until one is attached. */
+    /** Returns the member. Its state is empty until one is attached. */
     public Quorum quorum() {
         return quorum;
     }

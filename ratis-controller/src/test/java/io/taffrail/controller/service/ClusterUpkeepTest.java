@@ -390,21 +390,25 @@ class ClusterUpkeepTest {
     }
 
     @Test
-void controllerNamesADecommissioningUntilItCanStartAMove() {
-start(1); topic("t", 1);
-apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
-upkeep.begin(now);
-pass(Duration.ofSeconds(1));
-assertThat(upkeep.stuckDrains()).singleElement().asString().contains("decommission_stuck", "broker 1", "no other broker");
+    void controllerNamesADecommissioningUntilItCanStartAMove() {
+        start(1);
+        topic("t", 1);
+        apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
+        upkeep.begin(now);
+        pass(Duration.ofSeconds(1));
+        assertThat(upkeep.stuckDrains())
+                .singleElement()
+                .asString()
+                .contains("decommission_stuck", "broker 1", "no other broker");
 
-start(2);
-pass(Duration.ofSeconds(2));
+        start(2);
+        pass(Duration.ofSeconds(2));
 
-assertThat(partition("t").adding()).containsExactly(2);
-assertThat(upkeep.stuckDrains()).isEmpty();
-}
+        assertThat(partition("t").adding()).containsExactly(2);
+        assertThat(upkeep.stuckDrains()).isEmpty();
+    }
 
-@Test
+    @Test
     void theThrottleOfADecommissioningAppliesOnlyWhileSomethingMoves() {
         start(1);
         topic("t", 1);
