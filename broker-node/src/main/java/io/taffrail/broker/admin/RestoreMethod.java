@@ -30,12 +30,15 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.bucket.Loss;
 import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
 import io.taffrail.tier.bucket.TakeOverMarker;
+import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.RestoredManifest;
-import io.taffrail.tier.write.Sweep;
+import io.taffrail.tier.write.TierRemoval;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -51,12 +54,17 @@ final class RestoreMethod {
     private static final Logger LOG = LoggerFactory.getLogger(RestoreMethod.class);
     private static final Duration AT_MOST = Duration.ofMinutes(10);
     private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(30);
+    private static final int NAMED_LOSSES = 100;
 
     private final ClusterView view;
     private final ActiveController controller;
     private final StoreAdmission admission;
     private final TierAccess access;
     private final TopicDescriptions descriptions;
+    private final Bucket bucket;
+
+    /** Partition as the store had it, and its first state. */
+    private record Restored(StoredTopic.Partition stored, TierState state) {}
 
     RestoreMethod(
             ClusterView view,
@@ -69,6 +77,7 @@ final class RestoreMethod {
         this.admission = admission;
         this.access = access;
         this.descriptions = descriptions;
+        this.bucket = new Bucket(RetryingStore.withBackoff(access.store()), access.threads());
     }
 
     CompletableFuture<RestoreTopicResponse> restore(RestoreTopicRequest request) {
@@ -84,22 +93,55 @@ final class RestoreMethod {
             return takeOver(request, asked, present.get(), image);
         }
         Duration atMost = CallDeadline.remaining(AT_MOST);
-        Bucket bucket = new Bucket(access.store(), access.threads());
+        // The listing comes first, because it outlasts a short outage, and the admission does not.
         CompletableFuture<RestoreTopicResponse> restored =
-                admission
-                        .admit(request.getValidateOnly(), atMost)
-                        .thenCompose(admitted -> bucket.contents())
+                bucket.contents()
                         .thenCompose(
                                 contents ->
-                                        bucket.describe(
-                                                RestoreSource.choose(
-                                                        contents,
-                                                        request.getTopic(),
-                                                        asked,
-                                                        view.image().tiers(),
-                                                        access.store().location())))
+                                        admission
+                                                .admit(request.getValidateOnly(), atMost)
+                                                .thenCompose(
+                                                        admitted ->
+                                                                choose(
+                                                                        contents,
+                                                                        request.getTopic(),
+                                                                        asked)))
+                        .thenCompose(bucket::describe)
                         .thenCompose(source -> create(request, source));
         return admission.within(restored, atMost);
+    }
+
+    private CompletableFuture<Bucket.Folder> choose(
+            Bucket.Contents contents, String topic, Optional<TierId> asked) {
+        return Lanes.call(topic, name -> ownership().deleted(contents, name), access.threads())
+                .thenApply(
+                        deleted ->
+                                RestoreSource.choose(
+                                        contents,
+                                        topic,
+                                        asked,
+                                        deleted,
+                                        bucket.store().location()));
+    }
+
+    private TierOwnership ownership() {
+        return new TierOwnership(bucket.store(), view.image());
+    }
+
+    private CompletableFuture<TopicTier> acquire(TopicTier place, boolean validateOnly) {
+        return Lanes.call(place, each -> ownership().acquire(each, validateOnly), access.threads());
+    }
+
+    /** Asks the manifests too, because a copy of the store may lack the marker of a take-over. */
+    private CompletableFuture<TopicTier> requireNoOwner(TopicTier tier) {
+        TierId former = tier.former().get(0).tierId();
+        return bucket.contents()
+                .thenApply(
+                        contents ->
+                                contents.successorOf(former)
+                                        .filter(id -> !id.equals(tier.tierId())))
+                .thenAccept(rival -> TierOwnership.requireNoRival(former, rival))
+                .thenCompose(none -> acquire(tier.takingOver(), true));
     }
 
     private CompletableFuture<RestoreTopicResponse> takeOver(
@@ -124,9 +166,11 @@ final class RestoreMethod {
                                             .formatted(request.getTopic()))
                             .inField("topic"));
         }
-        CompletableFuture<?> prepared = requireNoLoss(request, tier.get(), image);
+        CompletableFuture<?> prepared =
+                requireNoOwner(tier.get())
+                        .thenCompose(free -> requireNoLoss(request, tier.get(), image));
         if (!request.getValidateOnly()) {
-            prepared = prepared.thenCompose(checked -> markTakeOver(tier.get().takingOver()));
+            prepared = prepared.thenCompose(checked -> acquire(tier.get().takingOver(), false));
         }
         return admission
                 .within(prepared, CallDeadline.remaining(AT_MOST))
@@ -156,8 +200,7 @@ final class RestoreMethod {
         if (request.getAcceptLoss() || tier.former().get(0).takenOver()) {
             return CompletableFuture.completedFuture(null);
         }
-        TakeOverCheck check =
-                new TakeOverCheck(new Bucket(access.store(), access.threads()), image, tier);
+        TakeOverCheck check = new TakeOverCheck(bucket, image, tier);
         return check.loss()
                 .thenAccept(
                         loss ->
@@ -177,32 +220,29 @@ final class RestoreMethod {
         RestoreSource.requireWhole(
                 source, request.getConfigsMap(), request.getAcceptLoss(), access.clock().wallMs());
         TierTopic topic = describe(request, source);
-        List<TierState> stored =
+        List<Restored> planned =
                 source.partitions().stream()
                         .map(
                                 each ->
-                                        new TierState(
-                                                each.logStartOffset(),
-                                                each.endOffset(),
-                                                Optional.empty(),
-                                                false))
+                                        new Restored(
+                                                each,
+                                                new TierState(
+                                                        each.logStartOffset(),
+                                                        each.endOffset(),
+                                                        Optional.empty(),
+                                                        false)))
                         .toList();
-        return send(command(topic, stored), true)
+        CompletableFuture<AdministerResponse> checked =
+                acquire(TierTranslator.toModel(topic.getPlace()), true)
+                        .thenCompose(free -> send(command(topic, planned), true));
+        if (request.getValidateOnly()) {
+            return checked.thenApply(answer -> response(answer, source, planned));
+        }
+        return checked.thenCompose(answer -> writeManifests(topic, request.getAcceptLoss()))
                 .thenCompose(
-                        checked ->
-                                request.getValidateOnly()
-                                        ? CompletableFuture.completedFuture(
-                                                response(checked, source, stored))
-                                        : writeManifests(topic)
-                                                .thenCompose(
-                                                        states ->
-                                                                commit(topic, states)
-                                                                        .thenApply(
-                                                                                done ->
-                                                                                        response(
-                                                                                                done,
-                                                                                                source,
-                                                                                                states))));
+                        written ->
+                                commit(topic, written)
+                                        .thenApply(done -> response(done, source, written)));
     }
 
     private int stayingBrokers() {
@@ -236,34 +276,17 @@ final class RestoreMethod {
                 .build();
     }
 
-    /** Stops the former cluster's commits if a topic takes over its tier (S14). */
-    private CompletableFuture<List<TierId>> markTakeOver(TopicTier tier) {
-        return Lanes.map(
-                tier.owned().stream().skip(1).limit(1).toList(),
-                former -> {
-                    TakeOverMarker.create(access.store(), former, tier.tierId());
-                    return former;
-                },
-                access.threads());
-    }
-
-    private CompletableFuture<List<TierState>> writeManifests(TierTopic topic) {
-        return markTakeOver(TierTranslator.toModel(topic.getPlace()))
+    private CompletableFuture<List<Restored>> writeManifests(TierTopic topic, boolean acceptsLoss) {
+        List<Integer> partitions = IntStream.range(0, topic.getPartitionCount()).boxed().toList();
+        return acquire(TierTranslator.toModel(topic.getPlace()), false)
                 .thenCompose(
-                        marked ->
+                        place ->
                                 Lanes.map(
-                                        IntStream.range(0, topic.getPartitionCount())
-                                                .boxed()
-                                                .toList(),
-                                        partition ->
-                                                RestoredManifest.write(
-                                                        new PartitionObjects(
-                                                                access.store(), partition),
-                                                        topic,
-                                                        access.clock().wallMs()),
+                                        partitions,
+                                        partition -> writeManifest(topic, partition, acceptsLoss),
                                         access.threads()))
                 .whenComplete(
-                        (states, thrown) -> {
+                        (written, thrown) -> {
                             if (thrown != null) {
                                 discard(topic);
                             }
@@ -271,10 +294,27 @@ final class RestoreMethod {
     }
 
     /**
+     * Surveys the partition again, because a newer manifest may have arrived without its objects.
+     * Blocks.
+     */
+    private Restored writeManifest(TierTopic topic, int partition, boolean acceptsLoss)
+            throws StoreException {
+        PartitionObjects objects = new PartitionObjects(bucket.store(), partition);
+        List<TierId> lineage = TierTranslator.toModel(topic.getPlace()).lineageOf(partition);
+        PartitionSurvey.Result survey =
+                PartitionSurvey.run(objects, lineage.subList(1, lineage.size()));
+        StoredTopic.Partition stored = StoredTopic.Partition.of(survey);
+        RestoreSource.requireAccepted(List.of(stored), acceptsLoss);
+        return new Restored(
+                stored, RestoredManifest.write(objects, topic, survey, access.clock().wallMs()));
+    }
+
+    /**
      * Keeps the manifests unless the controller has refused them, because it may have taken them.
      */
-    private CompletableFuture<AdministerResponse> commit(TierTopic topic, List<TierState> states) {
-        return send(command(topic, states), false)
+    private CompletableFuture<AdministerResponse> commit(
+            TierTopic topic, List<Restored> partitions) {
+        return send(command(topic, partitions), false)
                 .whenComplete(
                         (done, thrown) -> {
                             if (thrown != null
@@ -296,14 +336,16 @@ final class RestoreMethod {
                 .execute(
                         () -> {
                             try {
-                                TakeOverMarker.delete(
-                                        access.store(), tier.former().get(0).tierId(), tierId);
-                                while (!Sweep.retired(access.store(), tierId)) {
-                                    LOG.debug("deleted manifests of the failed restore {}", tierId);
+                                // Another restore may have taken the first manifests over.
+                                if (TakeOverMarker.successorsOf(bucket.store(), tierId).isEmpty()) {
+                                    TierRemoval.run(
+                                            bucket.store(),
+                                            tierId,
+                                            List.of(tier.former().get(0).tierId()));
                                 }
                             } catch (StoreException e) {
                                 LOG.warn(
-                                        "the failed restore of '{}' has left manifests in the folder {} of the object store, which you may delete: {}",
+                                        "the failed restore of '{}' has left the tier {} in the object store. Delete it with 'taffrail tier remove': {}",
                                         topic.getName(),
                                         tierId,
                                         e.getMessage());
@@ -311,7 +353,7 @@ final class RestoreMethod {
                         });
     }
 
-    private static TierCommand.Builder command(TierTopic topic, List<TierState> states) {
+    private static TierCommand.Builder command(TierTopic topic, List<Restored> partitions) {
         TopicId topicId = TopicIdTranslator.toModel(topic.getPlace().getTopicId());
         TierRestore.Builder restore =
                 TierRestore.newBuilder()
@@ -319,9 +361,9 @@ final class RestoreMethod {
                         .setPlace(topic.getPlace())
                         .putAllConfigs(topic.getConfigsMap())
                         .setReplicationFactor(topic.getReplicationFactor());
-        for (TierState state : states) {
+        for (Restored each : partitions) {
             restore.addPartitions(
-                    TierTranslator.toProto(topicId, restore.getPartitionsCount(), state));
+                    TierTranslator.toProto(topicId, restore.getPartitionsCount(), each.state));
         }
         return TierCommand.newBuilder().setRestore(restore);
     }
@@ -333,18 +375,18 @@ final class RestoreMethod {
     }
 
     private RestoreTopicResponse response(
-            AdministerResponse answer, StoredTopic source, List<TierState> states) {
+            AdministerResponse answer, StoredTopic source, List<Restored> partitions) {
         ChangeResult result = ChangeResult.of(answer);
         TopicDescription.Builder topic =
                 descriptions
-                        .description(result.topic().orElseThrow(), states.size())
+                        .description(result.topic().orElseThrow(), partitions.size())
                         .setTierId(result.tierId());
         RestoreTopicResponse.Builder response =
                 RestoreTopicResponse.newBuilder()
                         .setSourceTierId(source.tier().tierId().toString());
         for (PartitionEntry entry : result.partitions()) {
-            TierState state = states.get(entry.partition());
-            StoredTopic.Partition stored = source.partitions().get(entry.partition());
+            TierState state = partitions.get(entry.partition()).state;
+            StoredTopic.Partition stored = partitions.get(entry.partition()).stored;
             long endOffset = state.localStartOffset();
             topic.addPartitions(
                     PartitionDescriptions.of(entry, view.image()).toBuilder()
@@ -363,10 +405,22 @@ final class RestoreMethod {
                                                             .orElse(stored.bytes()),
                                                     0,
                                                     Duration.ZERO))));
-            if (stored.isMissing()) {
-                response.addMissingPartitions(entry.partition());
-            }
+            addLoss(response, stored);
         }
         return response.setTopic(topic).build();
+    }
+
+    private static void addLoss(
+            RestoreTopicResponse.Builder response, StoredTopic.Partition stored) {
+        if (stored.isMissing() && stored.endOffset() == 0) {
+            response.addMissingPartitions(stored.partition());
+        }
+        response.setSkippedOffsets(response.getSkippedOffsets() + stored.skippedOffsets());
+        response.setLostOffsets(
+                response.getLostOffsets() + stored.loss().map(Loss::offsets).orElse(0L));
+        if (stored.loss().isPresent() && response.getLossesCount() < NAMED_LOSSES) {
+            response.addLosses(
+                    "partition " + stored.partition() + ": " + stored.loss().get().message());
+        }
     }
 }

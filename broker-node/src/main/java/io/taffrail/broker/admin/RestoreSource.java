@@ -6,13 +6,14 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.model.tier.Tiers;
 import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.Loss;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -23,19 +24,20 @@ final class RestoreSource {
 
     private RestoreSource() {}
 
-    /** Returns the tier to restore. It never guesses between two. */
+    /**
+     * Returns the tier to restore. It never guesses between two.
+     *
+     * @param deleted tiers that this cluster deletes. They count only if there is no other
+     */
     static Bucket.Folder choose(
             Bucket.Contents contents,
             String topic,
             Optional<TierId> asked,
-            Tiers tiers,
+            Set<TierId> deleted,
             String location) {
         Optional<TierId> unreadable =
                 contents.unreadable().keySet().stream()
-                        .filter(
-                                id ->
-                                        asked.map(id::equals)
-                                                .orElse(!tiers.retired().containsKey(id)))
+                        .filter(id -> asked.map(id::equals).orElse(!deleted.contains(id)))
                         .findFirst();
         if (unreadable.isPresent()) {
             throw StoreAdmission.refusal(
@@ -49,19 +51,18 @@ final class RestoreSource {
                     "the tier %s was taken over by %s, which may have deleted its objects: restore that one"
                             .formatted(asked.get(), successor.get()));
         }
-        List<Bucket.Folder> found =
+        List<Bucket.Folder> all =
                 contents.readable().stream()
                         .filter(
                                 folder ->
                                         folder.topic().equals(topic)
                                                 && asked.map(folder.tier().tierId()::equals)
                                                         .orElse(true))
-                        .filter(
-                                folder ->
-                                        !tiers.retired().containsKey(folder.tier().tierId())
-                                                && contents.successorOf(folder.tier().tierId())
-                                                        .isEmpty())
+                        .filter(folder -> contents.successorOf(folder.tier().tierId()).isEmpty())
                         .toList();
+        List<Bucket.Folder> kept =
+                all.stream().filter(folder -> !deleted.contains(folder.tier().tierId())).toList();
+        List<Bucket.Folder> found = kept.isEmpty() ? all : kept;
         if (found.isEmpty()) {
             throw StatusTranslator.toException(
                     LogFailure.of(
@@ -74,7 +75,7 @@ final class RestoreSource {
         }
         if (found.size() > 1) {
             throw StoreAdmission.refusal(
-                    "%s has %d topics '%s', in the tiers %s. Compare them with 'taffrail tier list', and name one with --tier"
+                    "%s has %d topics '%s', in the tiers %s. Compare them with 'taffrail tier list', and name one with --tier. 'taffrail tier remove' deletes a discarded rehearsal"
                             .formatted(
                                     location,
                                     found.size(),
@@ -87,6 +88,34 @@ final class RestoreSource {
         return found.get(0);
     }
 
+    /** Refuses partitions that lack objects, unless the operator has accepted that. */
+    static void requireAccepted(List<StoredTopic.Partition> partitions, boolean acceptsLoss) {
+        List<StoredTopic.Partition> incomplete =
+                partitions.stream().filter(each -> each.loss().isPresent()).toList();
+        if (incomplete.isEmpty() || acceptsLoss) {
+            return;
+        }
+        String others =
+                incomplete.size() == 1
+                        ? ""
+                        : " In all, %d partitions are not whole, and at least %d offsets are lost."
+                                .formatted(incomplete.size(), lostOffsets(incomplete));
+        throw StoreAdmission.refusal(
+                ("partition %d cannot be restored whole: %s.%s 'taffrail tier verify' shows all such objects."
+                                + " Put them back, or wait until the copy of the store is complete. To restore only the intact records, give --accept-loss")
+                        .formatted(
+                                incomplete.get(0).partition(),
+                                incomplete.get(0).loss().orElseThrow().message(),
+                                others));
+    }
+
+    static long lostOffsets(List<StoredTopic.Partition> partitions) {
+        return partitions.stream()
+                .flatMap(each -> each.loss().stream())
+                .mapToLong(Loss::offsets)
+                .sum();
+    }
+
     /** Refuses a topic that would come back with fewer records than the store has. */
     static void requireWhole(
             StoredTopic topic, Map<String, String> overrides, boolean acceptsLoss, long nowMs) {
@@ -96,12 +125,8 @@ final class RestoreSource {
                         "partition %d cannot be restored: %s. Put that object back, or delete it and give --accept-loss"
                                 .formatted(partition.partition(), partition.failure().get()));
             }
-            if (partition.loss().isPresent() && !acceptsLoss) {
-                throw StoreAdmission.refusal(
-                        "partition %d cannot be restored whole: %s. 'taffrail tier verify' shows all such objects. Put them back, or give --accept-loss"
-                                .formatted(partition.partition(), partition.loss().get()));
-            }
         }
+        requireAccepted(topic.partitions(), acceptsLoss);
         String setting = TopicSetting.RETENTION_MS.key();
         long retentionMs = Long.parseLong(topic.configs().getOrDefault(setting, "-1"));
         long oldestMs =

@@ -17,6 +17,8 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.Tiers;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.StoreMarker;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
 import java.time.Duration;
@@ -113,13 +115,14 @@ final class StoreAdmission {
      * would all have a fixed one after some attempts.
      */
     private Marker marker(Tiers tiers) throws StoreException {
+        ObjectStore store = RetryingStore.withoutPauses(access.store());
         if (tiers.storeId().isPresent()
                 && (!tiers.topics().isEmpty()
-                        || StoreMarker.isListed(access.store(), tiers.storeId().get()))) {
+                        || StoreMarker.isListed(store, tiers.storeId().get()))) {
             return new Marker(tiers.storeId().get(), false);
         }
         UUID storeId = access.ids().get();
-        StoreMarker.create(access.store(), storeId);
+        StoreMarker.create(store, storeId);
         return new Marker(storeId, true);
     }
 

@@ -10,11 +10,12 @@ import io.taffrail.model.tier.Tiers;
 import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
-import io.taffrail.tier.write.Sweep;
+import io.taffrail.tier.write.TierDeletion;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,10 +33,25 @@ final class RetiredTiers {
     private final CommitSender commands;
     private final Trouble trouble;
 
-    /** Time by this broker's clock at which it last found a tier empty. */
-    private final Map<TierId, Long> emptyMs = new HashMap<>();
+    private final Map<TierId, Retirement> retirements = new HashMap<>();
 
     private boolean busy;
+
+    /** Retired tier that this broker has worked on. */
+    private static final class Retirement {
+        final long retiredMs;
+        final TierDeletion deletion;
+
+        /** Time by this broker's clock at which it last found nothing to delete. */
+        OptionalLong doneMs = OptionalLong.empty();
+
+        boolean warned;
+
+        Retirement(long retiredMs, TierDeletion deletion) {
+            this.retiredMs = retiredMs;
+            this.deletion = deletion;
+        }
+    }
 
     RetiredTiers(
             TierEnvironment environment,
@@ -51,7 +67,13 @@ final class RetiredTiers {
     /** Starts to empty a tier, if one is due. */
     void step() {
         MetadataImage image = environment.cluster().image();
-        emptyMs.keySet().retainAll(image.tiers().retired().keySet());
+        retirements
+                .entrySet()
+                .removeIf(
+                        each ->
+                                !Objects.equals(
+                                        image.tiers().retired().get(each.getKey()),
+                                        each.getValue().retiredMs));
         if (!isInCharge(image)) {
             trouble.succeeded(); // another broker tries it now
             return;
@@ -67,6 +89,7 @@ final class RetiredTiers {
                         each ->
                                 empty(
                                         each.getKey(),
+                                        each.getValue(),
                                         image.tiers().retired().keySet(),
                                         nowMs - each.getValue() >= Tiers.RETIREMENT.toMillis()));
     }
@@ -79,26 +102,31 @@ final class RetiredTiers {
     }
 
     private boolean isDue(TierId tierId, long retiredMs, long nowMs) {
-        Long lastMs = emptyMs.get(tierId);
-        if (lastMs == null) {
+        Retirement known = retirements.get(tierId);
+        if (known == null || known.doneMs.isEmpty()) {
             return true;
         }
+        long lastMs = known.doneMs.getAsLong();
         // An upload that was in progress usually ends within minutes, so the pauses grow with the
         // age.
         long pauseMs = nowMs - retiredMs >= Tiers.RETIREMENT.toMillis() ? 0 : lastMs - retiredMs;
         return nowMs - lastMs >= Math.max(ASK_AGAIN.toMillis(), pauseMs);
     }
 
-    private void empty(TierId tierId, Set<TierId> retired, boolean isLastTime) {
+    private void empty(TierId tierId, long retiredMs, Set<TierId> retired, boolean isLastTime) {
+        Retirement retirement =
+                retirements.computeIfAbsent(
+                        tierId,
+                        id -> new Retirement(retiredMs, new TierDeletion(store, id, retiredMs)));
         busy = true;
         environment.run(
                 environment.uploaders(),
-                () -> isOfAnotherCluster(tierId, retired) || Sweep.retired(store, tierId),
-                wasEmpty -> {
+                () -> deleteSome(tierId, retirement.deletion, retired, isLastTime),
+                state -> {
                     busy = false;
                     trouble.succeeded();
-                    if (wasEmpty) {
-                        onEmpty(tierId, isLastTime);
+                    if (state != TierDeletion.State.DELETING) {
+                        onDone(tierId, retirement, state, isLastTime);
                     }
                     step();
                 },
@@ -113,14 +141,29 @@ final class RetiredTiers {
                 });
     }
 
-    /** Returns whether a topic that this cluster has not deleted needs the tier (S14). Blocks. */
-    private boolean isOfAnotherCluster(TierId tierId, Set<TierId> retired) throws StoreException {
-        List<TierId> successors = TakeOverMarker.successorsOf(store, tierId);
-        return !successors.isEmpty() && successors.stream().noneMatch(retired::contains);
+    /** Spares a tier that a topic needs which this cluster has not deleted (S14). Blocks. */
+    private TierDeletion.State deleteSome(
+            TierId tierId, TierDeletion deletion, Set<TierId> retired, boolean isLastTime)
+            throws StoreException {
+        if (TakeOverMarker.isOfAnotherCluster(store, tierId, retired)) {
+            return TierDeletion.State.KEPT;
+        }
+        TierDeletion.State state = deletion.step();
+        if (isLastTime && state == TierDeletion.State.EMPTIED) {
+            deletion.end();
+        }
+        return state;
     }
 
-    private void onEmpty(TierId tierId, boolean isLastTime) {
-        emptyMs.put(tierId, environment.clock().wallMs());
+    private void onDone(
+            TierId tierId, Retirement retirement, TierDeletion.State state, boolean isLastTime) {
+        retirement.doneMs = OptionalLong.of(environment.clock().wallMs());
+        if (state == TierDeletion.State.KEPT && !retirement.warned) {
+            retirement.warned = true;
+            LOG.warn(
+                    "keeping the objects of the former tier {}, because they were put back or taken over. 'taffrail tier list' shows them, 'taffrail topic restore' restores them, and 'taffrail tier remove' deletes them",
+                    tierId);
+        }
         if (isLastTime) {
             var unused =
                     commands.send(

@@ -37,7 +37,10 @@ class RestoreSourceTest {
                                 .map(tier -> new Bucket.Folder("orders", tier, 1))
                                 .toList(),
                         unreadable);
-        return RestoreSource.choose(contents, "orders", asked, tiers, "s3://logs").tier().tierId();
+        return RestoreSource.choose(
+                        contents, "orders", asked, tiers.retired().keySet(), "s3://logs")
+                .tier()
+                .tierId();
     }
 
     private static TopicTier successor(boolean tookOver) {
@@ -60,12 +63,13 @@ class RestoreSourceTest {
     }
 
     @Test
-    void tierThatThisClusterIsDeletingDoesNotCount() {
+    void tierThatThisClusterIsDeletingCountsOnlyIfThereIsNoOther() {
         tiers = tiers.apply(new TierChange.Retired(NEXT, 0));
 
         assertThat(choose(Optional.empty(), ORIGINAL, successor(false)))
                 .isEqualTo(ORIGINAL.tierId());
-        assertThatThrownBy(() -> choose(Optional.empty(), successor(false)))
+        assertThat(choose(Optional.empty(), successor(false))).isEqualTo(NEXT);
+        assertThatThrownBy(() -> choose(Optional.empty()))
                 .hasMessageContaining("s3://logs has no topic 'orders'");
     }
 
@@ -102,6 +106,7 @@ class RestoreSourceTest {
                                 OptionalLong.of(0),
                                 OptionalLong.of(0),
                                 failure,
+                                0,
                                 Optional.empty())));
     }
 

@@ -29,7 +29,7 @@ import picocli.CommandLine.Mixin;
         name = "list",
         description = {
             "List the topics in a store, sorted by name.",
-            "It reads only manifests. A topic gets a new tier when tiering is turned on, and when it is restored or recovered."
+            "It compares the manifests with the listing of the objects. A topic gets a new tier when tiering is turned on, and when it is restored or recovered."
                     + " RECORDS counts offsets, so it includes aborted records and the markers of transactions."
         })
 final class ListCommand implements Callable<Integer> {
@@ -120,6 +120,8 @@ final class ListCommand implements Callable<Integer> {
                 .ifPresent(names -> notes.add("partitions without a manifest: " + names));
         named(damaged(topic))
                 .ifPresent(names -> notes.add("partitions with a damaged manifest: " + names));
+        named(incomplete(topic))
+                .ifPresent(names -> notes.add("partitions that lack objects: " + names));
         return notes;
     }
 
@@ -173,6 +175,7 @@ final class ListCommand implements Callable<Integer> {
         json.writeStringField("clusterId", topic.clusterId());
         numbersField(json, "missingPartitions", missing(topic));
         numbersField(json, "damagedPartitions", damaged(topic));
+        numbersField(json, "incompletePartitions", incomplete(topic));
         tierField(json, "continues", former(topic));
     }
 
@@ -194,7 +197,7 @@ final class ListCommand implements Callable<Integer> {
 
     private static long records(StoredTopic topic) {
         return topic.partitions().stream()
-                .mapToLong(each -> each.endOffset() - each.logStartOffset())
+                .mapToLong(each -> each.endOffset() - each.logStartOffset() - each.skippedOffsets())
                 .sum();
     }
 
@@ -204,6 +207,10 @@ final class ListCommand implements Callable<Integer> {
 
     private static List<Integer> missing(StoredTopic topic) {
         return partitions(topic, StoredTopic.Partition::isMissing);
+    }
+
+    private static List<Integer> incomplete(StoredTopic topic) {
+        return partitions(topic, each -> each.loss().isPresent());
     }
 
     private static List<Integer> damaged(StoredTopic topic) {

@@ -4,8 +4,11 @@ package io.taffrail.cli.tier;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.PartitionCheck;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
 import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +28,12 @@ final class StoreReader implements AutoCloseable {
     private final Bucket bucket;
 
     StoreReader(ObjectStore store) {
-        this.store = store;
-        this.bucket = new Bucket(store, threads);
+        this.store = RetryingStore.withBackoff(store);
+        this.bucket = new Bucket(this.store, threads);
+    }
+
+    ObjectStore store() {
+        return store;
     }
 
     String location() {
@@ -60,11 +67,28 @@ final class StoreReader implements AutoCloseable {
 
     /** Downloads and checks all objects of a topic. */
     List<PartitionCheck.Result> check(StoredTopic topic) throws StoreException {
-        return await(
-                Lanes.map(
-                        topic.partitions(),
-                        each -> PartitionCheck.run(store, topic.tier(), each.partition()),
-                        threads));
+        return await(Lanes.map(topic.partitions(), each -> check(topic, each), threads));
+    }
+
+    /** Adds what only the listing shows: that a newer manifest is missing. */
+    private PartitionCheck.Result check(StoredTopic topic, StoredTopic.Partition partition)
+            throws StoreException {
+        PartitionCheck.Result result =
+                PartitionCheck.run(store, topic.tier(), partition.partition());
+        if (!result.findings().isEmpty() || partition.loss().isEmpty()) {
+            return result;
+        }
+        PartitionSurvey.Result now =
+                PartitionSurvey.run(
+                        new PartitionObjects(store, result.partition()),
+                        topic.tier().lineageOf(result.partition()));
+        return new PartitionCheck.Result(
+                result.partition(),
+                result.objects(),
+                result.bytes(),
+                now.loss().stream()
+                        .map(loss -> new PartitionCheck.Finding(0, 0, loss.message()))
+                        .toList());
     }
 
     private static <T> T await(CompletableFuture<T> result) throws StoreException {
@@ -84,6 +108,7 @@ final class StoreReader implements AutoCloseable {
         return advice.replace("tier.s3.ca.file", "--ca-file")
                 .replace("tier.s3.endpoint", "--endpoint")
                 .replace("tier.s3.region", "--region")
+                .replace("tier.s3.addressing", "--addressing")
                 .replace("tier.store", "the location");
     }
 

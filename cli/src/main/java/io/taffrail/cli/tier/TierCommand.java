@@ -9,8 +9,8 @@ import picocli.CommandLine.Command;
 @Command(
         name = "tier",
         description = {
-            "List and check the tiered topics in an object store, without a cluster.",
-            "These commands only read, and are safe while a cluster uses the store. The keys of a bucket come"
+            "List, check and remove the tiered topics in an object store, without a cluster.",
+            "'list' and 'verify' only read, and are safe while a cluster uses the store. The keys of a bucket come"
                     + " from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the other usual sources of AWS."
         })
 public final class TierCommand {
@@ -19,6 +19,7 @@ public final class TierCommand {
     public static CommandLine commandLine(Streams streams) {
         return new CommandLine(new TierCommand())
                 .addSubcommand(new ListCommand(streams))
-                .addSubcommand(new VerifyCommand(streams));
+                .addSubcommand(new VerifyCommand(streams))
+                .addSubcommand(new RemoveCommand(streams));
     }
 }

@@ -13,6 +13,7 @@ import io.taffrail.cli.TierOption;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionCheck.Finding;
 import io.taffrail.tier.bucket.PartitionCheck.Result;
@@ -74,7 +75,11 @@ final class VerifyCommand implements Callable<Integer> {
             }
             for (Bucket.Folder folder : folders) {
                 StoredTopic stored = reader.describe(folder);
-                problems += report(stored, reader.check(stored));
+                long found = report(stored, reader.check(stored));
+                if (found > 0) {
+                    noteRehearsal(stored.tier());
+                }
+                problems += found;
             }
             if (problems > 0) {
                 throw new CommandFailedException(
@@ -138,6 +143,15 @@ final class VerifyCommand implements Callable<Integer> {
             }
         }
         return count;
+    }
+
+    private void noteRehearsal(TopicTier place) {
+        if (!place.former().isEmpty() && !place.former().get(0).takenOver()) {
+            streams.err()
+                    .println(
+                            "the tier %s only reads the objects of %s, whose cluster may have deleted them. If it is a discarded rehearsal, delete it with 'taffrail tier remove'"
+                                    .formatted(place.tierId(), place.former().get(0).tierId()));
+        }
     }
 
     /** Prints the result of a topic, and returns the number of its problems. */

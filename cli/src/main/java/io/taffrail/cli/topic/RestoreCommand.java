@@ -65,7 +65,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--accept-loss",
             description =
-                    "Go on although objects are missing, or although taking over deletes records that were uploaded after an earlier restore.")
+                    "Restore the intact records although objects are missing. Also go on although taking over deletes records that were uploaded after an earlier restore.")
     private boolean acceptLoss;
 
     @Option(
@@ -170,7 +170,14 @@ final class RestoreCommand implements Callable<Integer> {
                                         restored.sourceTierId(),
                                         restored.topic().partitionCount(),
                                         restored.topic().replicationFactor(),
-                                        offsets));
+                                        offsets - restored.skippedOffsets()));
+        restored.losses().forEach(loss -> streams.err().println("warning: " + loss));
+        if (restored.lostOffsets() > 0) {
+            streams.err()
+                    .println(
+                            "warning: %d offsets are lost in all. Readers skip those between intact records"
+                                    .formatted(restored.lostOffsets()));
+        }
         if (!restored.missingPartitions().isEmpty()) {
             streams.err()
                     .println(
@@ -184,6 +191,9 @@ final class RestoreCommand implements Callable<Integer> {
                                     + " its retention may delete them. Once it is gone for good, run: taffrail topic restore "
                                     + name
                                     + " --take-over");
+            streams.err()
+                    .println(
+                            "To end a rehearsal, delete the topic here, or later its tier with 'taffrail tier remove'.");
         }
         streams.err()
                 .println(

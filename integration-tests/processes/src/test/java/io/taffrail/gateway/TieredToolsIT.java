@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -192,10 +193,38 @@ class TieredToolsIT {
             assertThat(run(there, 0, "topic restore orders --config retention.ms=30d"))
                     .contains("offsets 2", "--take-over", "Groups and permissions");
             assertThat(run(there, 1, "topic restore orders")).doesNotContain("--if-not-exists");
+            refuseASecondOwner(there, copy);
             assertThat(run(there, 0, "topic restore orders --take-over"))
                     .contains("has taken over");
             assertThat(run(0, "tier list", copy)).contains("continues ");
         }
+    }
+
+    private static String tierOf(String topic, Path location) throws IOException {
+        Matcher tier = Pattern.compile(topic + " +(\\S+)").matcher(run(0, "tier list", location));
+        assertThat(tier.find()).isTrue();
+        return tier.group(1);
+    }
+
+    /** Lets another restore claim the original of a rehearsal, and withdraws that claim. */
+    private static void refuseASecondOwner(Taffrail rehearsal, Path copy) throws IOException {
+        String original = tierOf("orders", store);
+        String rival = UUID.randomUUID().toString();
+        Files.writeString(
+                Files.createDirectory(copy.resolve(original + "/taken-over")).resolve(rival),
+                "taffrail-taken-over 1\n");
+
+        for (String option : List.of("", " --accept-loss", " --dry-run")) {
+            assertThat(run(rehearsal, 1, "topic restore orders --take-over" + option))
+                    .contains("already taken over by " + rival);
+        }
+        assertThat(run(1, "tier remove --accept-loss --tier " + original, copy))
+                .contains("needs its objects");
+        assertThat(run(1, "tier remove --tier " + tierOf("unread", copy), copy))
+                .contains("--accept-loss");
+        run(0, "tier remove --dry-run --tier " + rival, copy);
+        run(0, "tier remove --tier " + rival, copy);
+        assertThat(run(1, "tier remove --tier " + rival, copy)).contains("has no tier");
     }
 
     @Test
@@ -234,7 +263,10 @@ class TieredToolsIT {
             assertThat(run(there, 1, "topic restore halved"))
                     .contains("partition 1 cannot be restored whole", "manifest is missing");
             assertThat(run(there, 0, "topic restore halved --accept-loss"))
-                    .contains("begin empty, because the store has no manifest of them: 1\n");
+                    .contains("offsets 1\n", "warning: partition 1: ")
+                    .doesNotContain("begin empty");
+            assertThat(run(there, 0, "consume halved --from earliest --until-end"))
+                    .contains("early");
             assertThat(run(there, 1, "topic restore halved --take-over"))
                     .contains("objects of partition 1 whose manifest is missing");
         }
@@ -297,7 +329,68 @@ class TieredToolsIT {
                     .doesNotContain("third");
             assertThat(other.log()).doesNotContain("LOST");
             run(there, 0, "cluster health");
+            undelete(there, folder.resolve("rehearsed"));
         }
+    }
+
+    /** Follows the manual's recipe, first with a whole backup and then with one that has holes. */
+    private static void undelete(Taffrail there, Path location) throws Exception {
+        run(
+                there,
+                0,
+                "topic create undone --partitions 2 --config remote.storage.enable=true --config segment.ms=100");
+        for (int i = 1; i <= 4; i++) {
+            run(there, 0, "produce undone --partition 1 --message record" + i);
+            awaitUploads(location, "undone", i);
+        }
+        Path tier = location.resolve(tierOf("undone", location));
+        Deadline.await(
+                "the older manifests are gone",
+                () -> tier.resolve("manifests/1").toFile().list().length == 1);
+        Path backup = Files.createDirectory(folder.resolve("undone")).resolve(tier.getFileName());
+        copyInto(tier, backup.getParent());
+        String restore = "topic restore undone --take-over";
+        String consume = "consume undone --from earliest --until-end";
+
+        deleteAndPutBack(there, backup, location);
+        assertThat(run(there, 0, restore)).contains("offsets 4\n");
+        assertThat(run(there, 0, consume)).contains("record1\nrecord2\nrecord3\nrecord4\n");
+
+        List<Path> objects =
+                below(backup.resolve("data")).stream()
+                        .filter(Files::isRegularFile)
+                        .sorted()
+                        .toList();
+        Files.delete(objects.get(1));
+        Files.write(objects.get(3), new byte[10]);
+        deleteAndPutBack(there, backup, location);
+        assertThat(run(there, 1, restore))
+                .contains("2 offsets are lost: 1 to 1, 3 to 3", "--accept-loss");
+        assertThat(run(there, 0, restore + " --accept-loss"))
+                .contains("offsets 2\n", "2 offsets are lost in all");
+        run(there, 0, "produce undone --partition 1 --message after");
+        assertThat(run(there, 0, consume)).contains("record1\nrecord3\nafter\n");
+    }
+
+    private static void deleteAndPutBack(Taffrail there, Path backup, Path location)
+            throws Exception {
+        run(there, 0, "topic delete undone");
+        Deadline.await(
+                "the objects are gone",
+                () -> {
+                    String list = there.runHere("tier", "list", location.toString()).out();
+                    return list.contains("orders")
+                            && !list.contains(backup.getFileName().toString());
+                });
+        copyInto(backup, location);
+    }
+
+    private static void copyInto(Path source, Path target) throws Exception {
+        assertThat(
+                        new ProcessBuilder("cp", "-R", source.toString(), target.toString())
+                                .start()
+                                .waitFor())
+                .isZero();
     }
 
     private static void awaitUploads(Path location, String topic, int records) throws Exception {

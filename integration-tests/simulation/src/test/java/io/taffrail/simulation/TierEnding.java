@@ -13,8 +13,12 @@ import io.taffrail.controller.decide.RecoveryDecision;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.Tiers;
+import io.taffrail.tier.store.StoreException;
+import io.taffrail.tier.write.TierRemoval;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -155,10 +159,28 @@ final class TierEnding {
                 () -> invariants.allManifestsHave(SETTING, value));
         tiers.lateCommits().repeat(); // their manifests end at the same offsets, and are replaced
         cluster.runFor(Duration.ofSeconds(1));
-        requireSwept();
+        requireSwept(this::removeKeptTiers);
+    }
+
+    /**
+     * Acts as the operator whom a broker has warned. The late PUT of {@link #delete} gets no such
+     * help.
+     */
+    private void removeKeptTiers() {
+        try {
+            for (TierId kept : invariants.keptForLatePuts()) {
+                TierRemoval.run(tiers.bucket(), kept, List.of());
+            }
+        } catch (StoreException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private void requireSwept() {
+        requireSwept(() -> {});
+    }
+
+    private void requireSwept(Runnable operator) {
         if (invariants.garbage().isEmpty()) {
             return;
         }
@@ -166,7 +188,11 @@ final class TierEnding {
             stepClocks(Duration.ofHours(3)); // retired tiers are listed after growing pauses
         }
         if (!cluster.runUntil(
-                () -> enough.getAsBoolean() || invariants.garbage().isEmpty(), SWEPT_WITHIN)) {
+                () -> {
+                    operator.run();
+                    return enough.getAsBoolean() || invariants.garbage().isEmpty();
+                },
+                SWEPT_WITHIN)) {
             invariants.violated("4: no manifest needs " + invariants.garbage());
         }
     }

@@ -11,6 +11,7 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionCheck;
+import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
@@ -97,7 +98,12 @@ class BucketTest {
     }
 
     private TierManifest restore(TopicTier place) throws IOException {
-        TierState state = RestoredManifest.write(uploaded.objects, UploadedLog.topic(place), 1);
+        TierState state =
+                RestoredManifest.write(
+                        uploaded.objects,
+                        UploadedLog.topic(place),
+                        PartitionSurvey.run(uploaded.objects, uploaded.tier.lineageOf(0)),
+                        1);
         assertThat(state.localStartOffset()).isEqualTo(uploaded.endOffset());
         return uploaded.objects.manifest(state.uploaded().orElseThrow());
     }
@@ -139,7 +145,7 @@ class BucketTest {
         store.delete(oldest.toString());
 
         assertThat(Sweep.partition(uploaded.objects, place, restored)).containsExactly(oldest);
-        assertThat(describe(place).loss().orElseThrow()).contains(oldest.toString());
+        assertThat(describe(place).loss().orElseThrow().message()).contains(oldest.toString());
     }
 
     @Test

@@ -122,6 +122,12 @@ public final class FeatureLevel {
     /** Level at which a read-only broker may join an ISR that is below its minimum (P10). */
     public static final int FULL_JOINERS = 5;
 
+    /** Level at which a cluster can restore a tier that it has retired (S7). */
+    public static final int UNDELETE = 5;
+
+    /** Level at which a queue stores the number of its deleted dead letters (Q12). */
+    public static final int EXPIRED_LETTERS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

@@ -4,11 +4,13 @@ package io.taffrail.controller.decide;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionerType;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierState;
@@ -36,6 +38,13 @@ final class RestoreDecision {
                         request.replicationFactor());
         draft.add(new MetadataChange.TopicChanged(topic));
         draft.add(new TierChange.TopicPlaced(request.tier()));
+        if (draft.supports(FeatureLevel.UNDELETE)) {
+            // The broker has checked that their deletion has stopped (S7).
+            request.tier().former().stream()
+                    .map(FormerTier::tierId)
+                    .filter(draft.image().tiers().retired()::containsKey)
+                    .forEach(id -> draft.add(new TierChange.Forgotten(id)));
+        }
         assignments.placeRestored(
                 topic,
                 request.partitions().stream()
@@ -65,14 +74,15 @@ final class RestoreDecision {
             Draft draft, Assignments assignments, TierRequest.Restore request) {
         Problems problems = new Problems();
         problems.addUnless(
-                request.tier().former().stream()
-                        .limit(1)
-                        .noneMatch(
-                                former ->
-                                        draft.image()
-                                                .tiers()
-                                                .retired()
-                                                .containsKey(former.tierId())),
+                draft.supports(FeatureLevel.UNDELETE)
+                        || request.tier().former().stream()
+                                .limit(1)
+                                .noneMatch(
+                                        former ->
+                                                draft.image()
+                                                        .tiers()
+                                                        .retired()
+                                                        .containsKey(former.tierId())),
                 "topic",
                 "topic '%s' was deleted, and so are its objects".formatted(request.name()));
         problems.addUnless(

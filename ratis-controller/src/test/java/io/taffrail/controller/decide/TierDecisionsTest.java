@@ -304,7 +304,25 @@ class TierDecisionsTest {
         assertThat(rehearsal.state().image().tiers().retired()).containsOnlyKeys(RESTORED);
         assertThat(successor.state().image().tiers().retired())
                 .containsOnlyKeys(RESTORED, tier.tierId());
-        assertThat(refusal(successor.apply(restore(History.TOPIC, false)))).contains("was deleted");
+    }
+
+    private History deletedAt(int featureLevel) {
+        History cluster = new History(featureLevel).brokers(0);
+        cluster.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
+        cluster.apply(restore(History.TOPIC, true));
+        cluster.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        return cluster;
+    }
+
+    @Test
+    void restoreEndsTheRetirementOfItsSourceOnlyAtItsFeatureLevel() {
+        History cluster = deletedAt(FeatureLevel.UNDELETE);
+
+        assertThat(cluster.apply(restore(History.TOPIC, false)).refusal()).isEmpty();
+
+        assertThat(cluster.state().image().tiers().retired()).doesNotContainKey(tier.tierId());
+        assertThat(refusal(deletedAt(FeatureLevel.TIERS).apply(restore(History.TOPIC, false))))
+                .contains("was deleted");
     }
 
     // Recoveries

@@ -20,8 +20,8 @@ import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /**
- * Topics in a store, found from their manifests alone. Thread-safe. Futures fail with a {@link
- * StoreException} if the store does.
+ * Topics in a store, found from their manifests and listings. Thread-safe. Futures fail with a
+ * {@link StoreException} if the store does.
  *
  * @param threads executor for requests, which block
  */
@@ -105,7 +105,7 @@ public record Bucket(ObjectStore store, Executor threads) {
                             new Folder(
                                     topic.getName(),
                                     TierTranslator.toModel(topic.getPlace()),
-                                    Math.max(topic.getPartitionCount(), partitions.get(0) + 1));
+                                    partitionCount(topic, tierId, partitions.get(0)));
                     return new Sample(tierId, Optional.of(folder), Optional.empty());
                 }
             } catch (StoreException e) {
@@ -118,6 +118,15 @@ public record Bucket(ObjectStore store, Executor threads) {
                             "it has objects but no manifest. That is harmless only if its topic was just created or deleted");
         }
         return new Sample(tierId, Optional.empty(), failure);
+    }
+
+    /** Counts the folders too, because the manifests may be older than the last partitions. */
+    private int partitionCount(TierTopic topic, TierId tierId, int highestWithManifest)
+            throws StoreException {
+        int highest =
+                partitionsWith(ObjectKey.Kind.DATA, tierId).stream()
+                        .reduce(highestWithManifest, Math::max);
+        return Math.max(topic.getPartitionCount(), highest + 1);
     }
 
     /** Returns the partitions that have objects of a kind in a tier, in ascending order. Blocks. */
@@ -171,47 +180,19 @@ public record Bucket(ObjectStore store, Executor threads) {
     }
 
     private Summary summary(TopicTier tier, int partition) throws StoreException {
-        PartitionObjects objects = new PartitionObjects(store, partition);
-        Optional<TierManifest> found;
+        PartitionSurvey.Result survey;
         try {
-            found = objects.highestManifest(tier.lineageOf(partition));
+            survey =
+                    PartitionSurvey.run(
+                            new PartitionObjects(store, partition), tier.lineageOf(partition));
         } catch (StoreException e) {
-            return withoutManifest(
-                    StoredTopic.Partition.without(
-                            partition, Optional.of(damageOf(e)), Optional.empty()));
+            return withoutManifest(StoredTopic.Partition.unreadable(partition, damageOf(e)));
         }
-        Optional<String> loss =
-                objects.hasLostManifest(tier.lineageOf(partition), found)
-                        ? Optional.of("the store has records of it, but their manifest is missing")
-                        : lossOfOldest(objects, found);
-        if (found.isEmpty()) {
-            return withoutManifest(
-                    StoredTopic.Partition.without(partition, Optional.empty(), loss));
-        }
-        boolean isOwn = ObjectKey.of(found.get()).name().tierId().equals(tier.tierId());
-        return new Summary(
-                StoredTopic.Partition.of(found.get(), loss),
-                found.get().getTopic(),
-                isOwn ? found.get().getMetadataIndex() : -1);
-    }
-
-    /** Tries only the oldest object, which lifecycle rules and other clusters delete first. */
-    private static Optional<String> lossOfOldest(
-            PartitionObjects objects, Optional<TierManifest> manifest) throws StoreException {
-        if (manifest.isEmpty()
-                || manifest.get().getNodesCount() == 0
-                || manifest.get().getNodes(0).getPage()) {
-            return Optional.empty();
-        }
-        try {
-            var unused = objects.footer(manifest.get().getNodes(0));
-            return Optional.empty();
-        } catch (StoreException e) {
-            if (!e.isOfObject()) {
-                throw e;
-            }
-            return Optional.of(e.getMessage());
-        }
+        StoredTopic.Partition stored = StoredTopic.Partition.of(survey);
+        return survey.found()
+                .filter(found -> ObjectKey.of(found).name().tierId().equals(tier.tierId()))
+                .map(own -> new Summary(stored, own.getTopic(), own.getMetadataIndex()))
+                .orElse(withoutManifest(stored));
     }
 
     private static Summary withoutManifest(StoredTopic.Partition partition) {

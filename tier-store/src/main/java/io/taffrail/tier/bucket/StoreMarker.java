@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.UUID;
 
@@ -53,7 +54,8 @@ public final class StoreMarker {
     }
 
     /** Checks that the store has the marker, and that a broker may do all that tiers need. */
-    public static void probe(ObjectStore store, UUID storeId, int brokerId) throws StoreException {
+    public static void probe(ObjectStore probed, UUID storeId, int brokerId) throws StoreException {
+        ObjectStore store = RetryingStore.withoutPauses(probed);
         if (!isListed(store, storeId)) {
             throw otherStore(store, storeId);
         }

@@ -31,6 +31,7 @@ public record StoredTopic(
      * @param writeTimeMs time of its highest manifest; empty if it has none that can be read
      * @param expiryTimeMs time from which retention counts the age of its oldest object
      * @param failure reason why its highest manifest cannot be read
+     * @param skippedOffsets number of offsets between start and end that have no object
      * @param loss reason why a restore would lack records that were uploaded
      */
     public record Partition(
@@ -41,24 +42,36 @@ public record StoredTopic(
             OptionalLong writeTimeMs,
             OptionalLong expiryTimeMs,
             Optional<String> failure,
-            Optional<String> loss) {
-        static Partition without(int partition, Optional<String> failure, Optional<String> loss) {
+            long skippedOffsets,
+            Optional<Loss> loss) {
+
+        static Partition unreadable(int partition, String failure) {
             return new Partition(
-                    partition, 0, 0, 0, OptionalLong.empty(), OptionalLong.empty(), failure, loss);
+                    partition,
+                    0,
+                    0,
+                    0,
+                    OptionalLong.empty(),
+                    OptionalLong.empty(),
+                    Optional.of(failure),
+                    0,
+                    Optional.empty());
         }
 
-        static Partition of(TierManifest manifest, Optional<String> loss) {
+        public static Partition of(PartitionSurvey.Result survey) {
+            TierManifest manifest = survey.intact();
             return new Partition(
                     manifest.getPartition(),
                     manifest.getLogStartOffset(),
                     manifest.getEnd().getOffset(),
                     Manifests.bytesOf(manifest),
-                    OptionalLong.of(manifest.getWriteTimeMs()),
+                    survey.found().stream().mapToLong(TierManifest::getWriteTimeMs).findFirst(),
                     manifest.getNodesList().stream()
                             .mapToLong(node -> node.getExtent().getMaxAppendTimeMs())
                             .findFirst(),
                     Optional.empty(),
-                    loss);
+                    survey.skippedOffsets(),
+                    survey.loss());
         }
 
         /** Returns whether the store has no manifest of this partition. */

@@ -8,6 +8,8 @@ import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 
 /**
  * Object in a tier that names the tier that has taken it over. If the former cluster comes back, it
@@ -20,7 +22,55 @@ public final class TakeOverMarker {
         return tierId + "/taken-over/";
     }
 
-    public static void create(ObjectStore store, TierId former, TierId successor)
+    /**
+     * Makes a tier the only successor of another. It needs no conditional PUT: of two that claim at
+     * once, at least one sees the other's marker after its own PUT, and withdraws.
+     *
+     * @return the other tier that has claimed it, or empty if the claim holds
+     */
+    public static Optional<TierId> claim(ObjectStore store, TierId former, TierId successor)
+            throws StoreException {
+        Optional<TierId> rival = rivalOf(store, former, successor);
+        if (rival.isPresent()) {
+            return rival;
+        }
+        create(store, former, successor);
+        rival = rivalOf(store, former, successor);
+        if (rival.isPresent()) {
+            delete(store, former, successor);
+        }
+        return rival;
+    }
+
+    /** Returns a tier other than {@code successor} that has taken over {@code former}. */
+    public static Optional<TierId> rivalOf(ObjectStore store, TierId former, TierId successor)
+            throws StoreException {
+        return successorsOf(store, former).stream().filter(id -> !id.equals(successor)).findFirst();
+    }
+
+    /**
+     * Returns whether a tier has passed to another cluster, directly or through its successors.
+     *
+     * @param own tiers of the cluster that asks
+     */
+    public static boolean isOfAnotherCluster(ObjectStore store, TierId tierId, Set<TierId> own)
+            throws StoreException {
+        List<TierId> successors = successorsOf(store, tierId);
+        if (successors.stream().noneMatch(own::contains)) {
+            return !successors.isEmpty();
+        }
+        for (TierId next : successors) {
+            // Version 1.0.0 allowed several. One without objects is left from a failed restore.
+            if (own.contains(next)
+                    ? isOfAnotherCluster(store, next, own)
+                    : !store.list(next + "/", "").isEmpty()) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static void create(ObjectStore store, TierId former, TierId successor)
             throws StoreException {
         store.put(
                 folderIn(former) + successor,

@@ -2,16 +2,22 @@
 package io.taffrail.tier.write;
 
 import io.taffrail.api.TierTranslator;
+import io.taffrail.api.internal.v1.TierChunk;
+import io.taffrail.api.internal.v1.TierExtent;
+import io.taffrail.api.internal.v1.TierFooter;
 import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.api.internal.v1.TierTopic;
 import io.taffrail.model.tier.ObjectName;
-import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.bucket.PartitionSurvey;
+import io.taffrail.tier.format.Extents;
+import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.StoreException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,18 +32,23 @@ public final class RestoredManifest {
 
     private RestoredManifest() {}
 
-    /** Stores the manifest, and returns the partition's first state. Blocks. */
-    public static TierState write(PartitionObjects objects, TierTopic topic, long timeMs)
+    /**
+     * Stores the manifest, and returns the partition's first state. Blocks.
+     *
+     * @param source survey of the former tiers
+     */
+    public static TierState write(
+            PartitionObjects objects, TierTopic topic, PartitionSurvey.Result source, long timeMs)
             throws StoreException {
-        TopicTier tier = TierTranslator.toModel(topic.getPlace());
-        List<TierId> lineage = tier.lineageOf(objects.partition());
-        TierManifest former =
-                objects.highestManifest(lineage.subList(1, lineage.size()))
-                        .orElse(Manifests.empty(objects.partition()));
+        TierManifest former = source.intact();
+        int formerEpoch =
+                former.getNodesList().stream()
+                        .mapToInt(node -> node.getName().getLeaderEpoch())
+                        .reduce(former.getName().getLeaderEpoch(), Math::max);
         ObjectName name =
                 new ObjectName(
-                        tier.tierId(),
-                        Math.addExact(former.getName().getLeaderEpoch(), EPOCH_MARGIN),
+                        TierTranslator.toModel(topic.getPlace()).tierId(),
+                        Math.addExact(formerEpoch, EPOCH_MARGIN),
                         0);
         long endOffset = former.getEnd().getOffset();
         Uploaded pointer =
@@ -45,11 +56,64 @@ public final class RestoredManifest {
                         former.toBuilder()
                                 .setName(TierTranslator.toProto(name))
                                 .setTopic(topic)
+                                .clearNodes()
+                                .addAllNodes(withoutGaps(objects, former.getNodesList(), name))
+                                .setRestoredWithLoss(
+                                        source.loss().isPresent()
+                                                || Sweep.sparesFormerTiers(former))
                                 .setMetadataIndex(0)
                                 .setWriteTimeMs(timeMs)
                                 .setRestoredEndOffset(endOffset)
                                 .setInheritedEndOffset(endOffset)
                                 .build());
         return new TierState(former.getLogStartOffset(), endOffset, Optional.of(pointer), false);
+    }
+
+    private static List<TierNode> withoutGaps(
+            PartitionObjects objects, List<TierNode> intact, ObjectName manifest)
+            throws StoreException {
+        List<TierNode> nodes = new ArrayList<>();
+        for (int i = 0; i < intact.size(); i++) {
+            long offset = intact.get(i).getExtent().getFirstOffset();
+            if (i > 0 && intact.get(i - 1).getExtent().getEndOffset() < offset) {
+                // The first leader takes the names of the manifest's epoch.
+                ObjectName name = new ObjectName(manifest.tierId(), manifest.leaderEpoch() - 1, i);
+                nodes.add(bridge(objects, name, intact.get(i - 1).getExtent(), offset));
+            }
+            nodes.add(intact.get(i));
+        }
+        return nodes;
+    }
+
+    /**
+     * Stores an object without entries in the place of lost ones. Readers pass it as they pass
+     * compacted offsets, so the records on both sides stay readable.
+     */
+    private static TierNode bridge(
+            PartitionObjects objects, ObjectName name, TierExtent before, long endOffset)
+            throws StoreException {
+        TierExtent extent =
+                TierExtent.newBuilder()
+                        .setFirstOffset(before.getEndOffset())
+                        .setEndOffset(endOffset)
+                        .setMaxTimestampMs(Extents.NO_TIME)
+                        .setMaxCommittedTimestampMs(Extents.NO_TIME)
+                        .setFirstAppendTimeMs(before.getMaxAppendTimeMs())
+                        .setMaxAppendTimeMs(before.getMaxAppendTimeMs())
+                        .build();
+        byte[] footer =
+                TierFooter.newBuilder()
+                        .addChunks(TierChunk.newBuilder().setExtent(extent))
+                        .build()
+                        .toByteArray();
+        TierNode node =
+                TierNode.newBuilder()
+                        .setName(TierTranslator.toProto(name))
+                        .setExtent(extent)
+                        .setIndex(Extents.sectionOf(0, ByteBuffer.wrap(footer)))
+                        .build();
+        objects.store().put(objects.keyOf(node).toString(), Content.of(footer));
+        var unused = objects.footer(node);
+        return node;
     }
 }

@@ -7,6 +7,7 @@ import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
@@ -31,6 +32,8 @@ public final class Sweep {
     public static List<ObjectKey> partition(
             PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
+        TakeOverMarker.requireNone(objects.store(), tier.tierId(), committed.getTopic().getName());
+        List<TierId> swept = sparesFormerTiers(committed) ? List.of(tier.tierId()) : tier.owned();
         ObjectName limit = ObjectKey.of(committed).name();
         Set<ObjectKey> unseen = needs(objects, committed);
         Set<ObjectKey> needed = Set.copyOf(unseen);
@@ -43,7 +46,7 @@ public final class Sweep {
                         key -> {
                             unseen.remove(key);
                             if (!needed.contains(key)
-                                    && tier.owned().contains(tierId)
+                                    && swept.contains(tierId)
                                     && (key.name().isBefore(limit)
                                             || !tierId.equals(tier.tierId()))) {
                                 objects.store().delete(key.toString());
@@ -52,6 +55,12 @@ public final class Sweep {
             }
         }
         return List.copyOf(unseen);
+    }
+
+    /** Returns whether objects that a restore has missed may arrive, and have not expired yet. */
+    static boolean sparesFormerTiers(TierManifest manifest) {
+        return manifest.getRestoredWithLoss()
+                && manifest.getLogStartOffset() <= manifest.getRestoredEndOffset();
     }
 
     /**
@@ -77,8 +86,8 @@ public final class Sweep {
     }
 
     /**
-     * Deletes some objects of a retired tier. Manifests go first, so that no restore finds a topic
-     * without its records.
+     * Deletes some objects of a tier that no cluster knows. Manifests go first, so that no restore
+     * finds a topic without its records.
      *
      * @return whether the tier was empty
      */

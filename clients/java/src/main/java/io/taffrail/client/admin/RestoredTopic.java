@@ -9,15 +9,32 @@ import java.util.List;
  * @param topic the topic, with the offsets that the store has. It lists no partitions if it {@code
  *     existed}
  * @param sourceTierId folder in the store from which the topic was restored
- * @param missingPartitions partitions that begin empty, because the store has no manifest of them
+ * @param missingPartitions partitions that begin empty, because the store has nothing of them
  * @param existed whether the cluster had the topic already, and has only taken its objects over
+ * @param losses what each partition that is not whole has lost, for people; at most 100
+ * @param lostOffsets number of offsets whose objects are known to be missing or damaged
+ * @param skippedOffsets number of offsets between the partitions' starts and ends that have no
+ *     object. Readers skip them
  */
 public record RestoredTopic(
         TopicDescription topic,
         String sourceTierId,
         List<Integer> missingPartitions,
-        boolean existed) {
+        boolean existed,
+        List<String> losses,
+        long lostOffsets,
+        long skippedOffsets) {
     public RestoredTopic {
         missingPartitions = List.copyOf(missingPartitions);
+        losses = List.copyOf(losses);
+    }
+
+    /** Creates the result of a restore without a loss. */
+    public RestoredTopic(
+            TopicDescription topic,
+            String sourceTierId,
+            List<Integer> missingPartitions,
+            boolean existed) {
+        this(topic, sourceTierId, missingPartitions, existed, List.of(), 0, 0);
     }
 }

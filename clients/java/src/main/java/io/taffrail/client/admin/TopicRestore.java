@@ -19,9 +19,9 @@ import java.util.TreeMap;
  *     number, or the number of brokers if there are fewer
  * @param configs settings that replace those in the store, by name
  * @param validateOnly whether to check the request without restoring the topic
- * @param acceptLoss whether to go on although records will be lost: a partition's manifest or
- *     oldest object is missing, or the former cluster has uploaded more since this cluster restored
- *     the topic
+ * @param acceptLoss whether to go on although records will be lost: a partition's manifest or an
+ *     object is missing, or the former cluster has uploaded more since this cluster restored the
+ *     topic
  */
 public record TopicRestore(
         String topic,

@@ -69,7 +69,10 @@ final class TopicValues {
                 description(answer.getTopic()),
                 answer.getSourceTierId(),
                 answer.getMissingPartitionsList(),
-                answer.getExisted());
+                answer.getExisted(),
+                answer.getLossesList(),
+                answer.getLostOffsets(),
+                answer.getSkippedOffsets());
     }
 
     private static String partitioner(io.taffrail.api.v1.Partitioner partitioner) {

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.write;
+
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Deletion of a retired tier, which stops for good when somebody puts objects back (S7). Its {@link
+ * DeletionRecord} is in the store, so that any broker can continue. For one thread at a time.
+ * Blocks.
+ */
+public final class TierDeletion {
+    /** States of a deletion. Their names are stored. */
+    public enum State {
+        /** Objects are left that will be deleted. */
+        DELETING,
+        /** The tier was found empty. Only late uploads are deleted from now on. */
+        EMPTIED,
+        /** Objects were put back, so nothing more is deleted. */
+        KEPT
+    }
+
+    private final ObjectStore store;
+    private final TierId tierId;
+    private final String folder;
+    private final String key;
+
+    /**
+     * Progress that the store has refused. A full store must not stop the deletion that frees it.
+     */
+    private Optional<DeletionRecord> unsaved = Optional.empty();
+
+    private boolean hasBegun;
+
+    /**
+     * Prepares a deletion, or its continuation.
+     *
+     * @param retiredMs time of the retirement, because an undeleted tier can be retired again
+     */
+    public TierDeletion(ObjectStore store, TierId tierId, long retiredMs) {
+        this.store = store;
+        this.tierId = tierId;
+        this.folder = "deleted/" + tierId + "/";
+        this.key = folder + retiredMs;
+    }
+
+    /** Returns the state without changing anything, or empty if the deletion has not begun. */
+    public Optional<State> look() throws StoreException {
+        Optional<DeletionRecord> progress = load();
+        if (progress.isEmpty() || progress.get().state() != State.EMPTIED) {
+            return progress.map(DeletionRecord::state);
+        }
+        return Optional.of(stateOf(progress.get(), manifests(), list(tierId + "/")));
+    }
+
+    /**
+     * Deletes some objects. Manifests go first, so that no restore finds a topic without its
+     * records.
+     */
+    public State step() throws StoreException {
+        unsaved.ifPresent(this::save);
+        Optional<DeletionRecord> known = unsaved.isPresent() ? unsaved : load();
+        if (known.isEmpty()) {
+            return begin();
+        }
+        hasBegun = true;
+        DeletionRecord progress = known.get();
+        List<String> manifests = manifests();
+        List<String> all = list(tierId + "/");
+        State state = stateOf(progress, manifests, all);
+        if (state == State.DELETING) {
+            delete(progress, manifests.isEmpty() ? all : manifests);
+        } else if (state != progress.state()) {
+            save(progress.in(state));
+        }
+        return state;
+    }
+
+    /**
+     * Stores the first record, and deletes nothing yet. So a take-over sees the record, or the
+     * caller sees its marker before the next step. A record that has vanished shows that the whole
+     * store was rolled back.
+     */
+    private State begin() throws StoreException {
+        State state = hasBegun ? State.KEPT : State.DELETING;
+        if (list(tierId + "/").isEmpty()) {
+            state = State.EMPTIED;
+        }
+        hasBegun = true;
+        save(DeletionRecord.of(state));
+        return state;
+    }
+
+    private static State stateOf(
+            DeletionRecord progress, List<String> manifests, List<String> all) {
+        if (all.isEmpty()) {
+            return State.EMPTIED;
+        }
+        return progress.state() == State.KEPT
+                        || Stream.concat(manifests.stream(), all.stream())
+                                .anyMatch(progress::isPutBack)
+                ? State.KEPT
+                : State.DELETING;
+    }
+
+    private void delete(DeletionRecord progress, List<String> keys) throws StoreException {
+        int deleted = 0;
+        try {
+            for (; deleted < keys.size(); deleted++) {
+                store.delete(keys.get(deleted));
+            }
+        } finally {
+            if (deleted > 0 && progress.state() == State.DELETING) {
+                save(progress.after(keys.subList(0, deleted)));
+            }
+        }
+    }
+
+    /** Deletes the record, because the cluster forgets the empty tier. */
+    public void end() throws StoreException {
+        unsaved = Optional.empty();
+        store.delete(key);
+    }
+
+    private List<String> manifests() throws StoreException {
+        return list(ObjectKey.Kind.MANIFEST.folderIn(tierId));
+    }
+
+    private List<String> list(String prefix) throws StoreException {
+        return store.list(prefix, "").stream().map(ObjectStore.Listed::key).toList();
+    }
+
+    private Optional<DeletionRecord> load() throws StoreException {
+        if (!list(folder).contains(key)) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = store.getWhole(key, Manifests.MAX_BYTES);
+        Optional<DeletionRecord> progress = DeletionRecord.decode(bytes);
+        if (progress.isEmpty() && !bytes.equals(store.getWhole(key, Manifests.MAX_BYTES))) {
+            throw new StoreException(
+                    StoreException.Kind.UNAVAILABLE,
+                    "the object %s in %s arrived damaged".formatted(key, store.location()));
+        }
+        return Optional.of(progress.orElse(DeletionRecord.of(State.KEPT))); // in doubt, keep
+    }
+
+    private void save(DeletionRecord progress) {
+        try {
+            store.put(key, Content.of(progress.encode()));
+            unsaved = Optional.empty();
+        } catch (StoreException e) {
+            unsaved = Optional.of(progress);
+        }
+    }
+}

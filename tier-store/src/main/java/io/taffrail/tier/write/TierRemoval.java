@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.write;
+
+import io.taffrail.model.tier.FormerTier;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.TakeOverMarker;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Removal of a tier whose cluster is gone, such as a rehearsal. It deletes nothing outside the
+ * tier's folder but its own markers of a take-over. It can be repeated after a failure. Blocks.
+ *
+ * @param dependents tiers that were restored from it, and so need its objects
+ * @param claimed tiers in which it has a marker of a take-over
+ * @param hasHistory whether it has records, or the manifests of records that it has taken over
+ */
+public record TierRemoval(
+        TierId tierId,
+        List<TierId> dependents,
+        List<TierId> claimed,
+        boolean hasHistory,
+        long objects,
+        long bytes) {
+
+    /** Finds what a removal would delete. */
+    public static TierRemoval plan(ObjectStore store, Bucket.Contents contents, TierId tierId)
+            throws StoreException {
+        long objects = 0;
+        long bytes = 0;
+        boolean hasData = false;
+        List<ObjectStore.Listed> page = store.list(tierId + "/", "");
+        while (!page.isEmpty()) {
+            for (ObjectStore.Listed listed : page) {
+                objects++;
+                bytes += listed.bytes();
+                hasData |= listed.key().startsWith(ObjectKey.Kind.DATA.folderIn(tierId));
+            }
+            page = store.list(tierId + "/", page.get(page.size() - 1).key());
+        }
+        List<TierId> claimed = claimedBy(store, tierId);
+        boolean ownsOthers =
+                !claimed.isEmpty()
+                        || contents.readable().stream()
+                                .map(Bucket.Folder::tier)
+                                .anyMatch(
+                                        tier ->
+                                                tier.tierId().equals(tierId)
+                                                        && tier.owned().size() > 1);
+        return new TierRemoval(
+                tierId,
+                dependentsOf(store, contents, tierId),
+                claimed,
+                hasData || (objects > 0 && ownsOthers),
+                objects,
+                bytes);
+    }
+
+    private static List<TierId> dependentsOf(
+            ObjectStore store, Bucket.Contents contents, TierId tierId) throws StoreException {
+        return Stream.concat(
+                        TakeOverMarker.successorsOf(store, tierId).stream(),
+                        contents.readable().stream()
+                                .map(Bucket.Folder::tier)
+                                .filter(
+                                        tier ->
+                                                tier.former().stream()
+                                                        .map(FormerTier::tierId)
+                                                        .anyMatch(tierId::equals))
+                                .map(TopicTier::tierId))
+                .distinct()
+                .toList();
+    }
+
+    private static List<TierId> claimedBy(ObjectStore store, TierId tierId) throws StoreException {
+        List<TierId> claimed = new ArrayList<>();
+        for (String name : store.folders("")) {
+            Optional<TierId> other = TierId.parse(name);
+            if (other.isPresent()
+                    && TakeOverMarker.successorsOf(store, other.get()).contains(tierId)) {
+                claimed.add(other.get());
+            }
+        }
+        return claimed;
+    }
+
+    /** Deletes a tier, and then gives up the tiers that it has claimed. */
+    public static void run(ObjectStore store, TierId tierId, List<TierId> claimed)
+            throws StoreException {
+        boolean isEmpty;
+        do {
+            isEmpty = Sweep.retired(store, tierId);
+        } while (!isEmpty);
+        for (TierId former : claimed) {
+            TakeOverMarker.delete(store, former, tierId);
+        }
+    }
+}
