@@ -76,6 +76,9 @@ func withTaffrail() {
 		return
 	}
 	check(client.Consume(ctx, topic, topic, func(_ context.Context, record *taffrail.Record) error {
+		if mode == "forward" {
+			check(client.SendAsync(ctx, os.Args[7], taffrail.Record{Key: record.Key, Value: record.Value}, nil))
+		}
 		if consumed(record.Value); seen == count {
 			return taffrail.ErrStop
 		}

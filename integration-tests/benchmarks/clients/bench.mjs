@@ -33,10 +33,19 @@ function consumed(record) {
   return seen === count;
 }
 
+async function forward(client, output) {
+  for await (const record of client.consume(topic, { group: topic })) {
+    void client.send(output, { key: record.key, value: record.value });
+    if (consumed(record)) break;
+    await client.ready();
+  }
+}
+
 async function withTaffrail() {
   const client = await (await import("taffrail")).connect(address);
   if (mode === "produce")
     await produce((records) => Promise.all(records.map((record) => client.send(topic, record))));
+  else if (mode === "forward") await forward(client, process.argv[8]);
   else for await (const record of client.consume(topic, { group: topic })) if (consumed(record)) break;
   await client.close();
 }

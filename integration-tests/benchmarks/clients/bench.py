@@ -10,6 +10,7 @@ from pathlib import Path
 
 library, mode, address, topic = sys.argv[1:5]
 size, count = map(int, sys.argv[5:7])
+output = sys.argv[7] if mode == "forward" else None
 if mode == "produce-new-keys":  # each has the length of a UUID
     mode, keys = "produce", tuple(random.randbytes(18).hex().encode() for _ in range(count))
 else:
@@ -50,6 +51,8 @@ def with_taffrail() -> None:
             return
         seen = 0
         for record in client.consume(topic, topic):
+            if output:
+                client.send(output, record.value, key=record.key)
             if (seen := passes(seen, len(record.value or b"") // size)) == count:
                 break
 

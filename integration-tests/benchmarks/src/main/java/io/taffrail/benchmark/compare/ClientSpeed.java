@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
  * <p>A program in {@code benchmarks/clients} gets a library, "produce" or "consume", an address, a
  * topic, the size of a value and the number of records. After a fifth of them and at their end, it
  * prints its seconds, its CPU seconds and its resident bytes. Python's also has "produce-new-keys",
- * in which no key repeats.
+ * in which no key repeats. The packages also have "forward", which consumes the topic and sends
+ * each record to another one, named by a further argument.
  */
 @Command(
         name = "bench.sh clients",
@@ -199,6 +200,12 @@ public final class ClientSpeed implements Callable<Integer> {
             compare(language, libraries, List.of("produce-new-keys"), 100, language.records);
         }
         compare(language, language.libraries(), MODES, 1_000, language.records / 4);
+        compare(
+                language,
+                List.of("taffrail"),
+                List.of("produce", "forward"),
+                100,
+                language.records);
     }
 
     /** Runs the libraries in turn. A ratio is the median of those of the rounds. */
@@ -267,6 +274,9 @@ public final class ClientSpeed implements Callable<Integer> {
         Map<String, Result> results = new LinkedHashMap<>();
         for (String mode : modes) {
             String command = language.command(library, mode, bench, topic, size, records);
+            if (mode.equals("forward")) {
+                command += " " + bench.topic(Load.defaults(PARTITIONS));
+            }
             results.put(mode, measure(command, records - records / 5));
         }
         bench.deleteTopics();
