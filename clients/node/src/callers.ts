@@ -13,6 +13,7 @@ export interface Caller {
 /**
  * Returns the functions that have called `callee` or await it, the nearest first.
  * The body of a `for await` runs outside this package, so only the stack shows who drives a loop.
+ * Returns none if the runtime lacks these parts of V8's stack traces, as Bun and Deno do.
  */
 export function callersOf(callee: (...parameters: never[]) => unknown): Caller[] {
   const saved = (["prepareStackTrace", "stackTraceLimit"] as const).map((name): [string, unknown] => [
@@ -32,6 +33,8 @@ export function callersOf(callee: (...parameters: never[]) => unknown): Caller[]
         name: site.getFunctionName(),
         position: site.getPosition(),
       }));
+  } catch {
+    return [];
   } finally {
     saved.forEach(([name, value]) => Reflect.set(Error, name, value));
   }

@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tests the package in bundles and in Jest. These tools have their own folder, so that a build does not install them.
+// Tests the package in bundles, in Jest, and on Bun and Deno.
+// These tools have their own folder, so that a build does not install them.
 import assert from "node:assert/strict";
-import { mkdtempSync, rmSync } from "node:fs";
+import { execFile } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { mkdtempSync, readFileSync, writeFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import path from "node:path";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { build } from "esbuild";
 import { node, runNode } from "../support.mjs";
 
@@ -49,3 +53,53 @@ test(
     assert.deepEqual([numPassedTests, openHandles], [1, []]);
   },
 );
+
+const ROOT = path.join(import.meta.dirname, "../..");
+
+/** Returns the README's examples as one program with topics of its own, and what it prints. */
+function readme() {
+  const examples = [
+    ...readFileSync(path.join(ROOT, "README.md"), "utf8").matchAll(
+      /```js\n((?:(?!```)[^])*)```\n```output\n([^]*?)```/g,
+    ),
+  ];
+  assert.ok(examples.length > 4);
+  const code = examples
+    .map(([, each]) => `{\n${each}}`)
+    .join("\n")
+    .replaceAll(/^import (\{.*\}) from (".*");/gm, "const $1 = await import($2);");
+  const names = new Set(
+    [...code.matchAll(/(?:(?:createTopic|createQueue|consume)\(|(?:group|deadLetter): )"(.*?)"/g)].map(
+      ([, name]) => name,
+    ),
+  );
+  const prefix = `${randomUUID()}-`;
+  return {
+    code: code
+      .replaceAll("localhost:9650", node)
+      .replaceAll(/"([\w.-]+)"/g, (all, name) => (names.has(name) ? `"${prefix}${name}"` : all)),
+    output: examples.map((each) => each[2]).join(""),
+    prefix,
+  };
+}
+
+// The packages "bun" and "deno" would need their install scripts, and Bun's brings several builds.
+for (const [program, ...flags] of [
+  ["@oven/bun-linux-x64/bin/bun", "--no-install"],
+  ["@deno/linux-x64-glibc/deno", "run", "--allow-all", "--no-lock"],
+]) {
+  const skip = !node || process.platform !== "linux" || process.arch !== "x64";
+  test(`${path.basename(program)} runs the README`, { skip }, async (t) => {
+    const { code, output, prefix } = readme();
+    const file = path.join(ROOT, "build", `${prefix}readme.mjs`);
+    writeFileSync(file, code);
+    t.after(() => rmSync(file));
+    const env = { ...process.env, NO_COLOR: "1", DO_NOT_TRACK: "1", DENO_NO_UPDATE_CHECK: "1" };
+    const { stdout } = await promisify(execFile)(
+      path.join(import.meta.dirname, "node_modules", program),
+      [...flags, file],
+      { env, cwd: ROOT, timeout: 60_000 },
+    );
+    assert.equal(stdout.replaceAll(prefix, ""), output);
+  });
+}
