@@ -84,11 +84,30 @@ func (o *outputs) wait(ctx context.Context) *Error {
 	return &loss
 }
 
+// setCommitting keeps a commit in a callback from waiting for that callback, and for those behind it.
+func (p *producer) setCommitting(committing bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.committing = committing
+	p.progress.notify()
+}
+
+// showUnseen tells the consumers and workers of a failed batch that no callback reports. It needs the lock.
+func (p *producer) showUnseen(b *batch) {
+	if b.unobserved {
+		for each := range p.outputs {
+			each.onUnseen(b)
+		}
+	}
+}
+
 // hurryUpTo ends the linger of the records up to a serial, and reports whether any are unfinished. It
 // needs the lock. Only a failed batch is unfinished until its callbacks have run, because they may commit.
 func (p *producer) hurryUpTo(serial uint64) (unfinished bool) {
 	for b := range p.pending {
-		if b.serial != 0 && b.serial <= serial && !b.acknowledged {
+		if p.committing && b.err != nil {
+			p.showUnseen(b)
+		} else if b.serial != 0 && b.serial <= serial && !b.acknowledged {
 			if unfinished = true; !b.awaited {
 				b.awaited = true
 				p.wakeFor(b)

@@ -79,3 +79,13 @@ func TestATaskWhoseOutputHasFailedRunsAgain(t *testing.T) {
 		return ErrStop
 	}, 1))
 }
+
+func TestTheCallbackOfAFailedRecordMayCommit(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	must(consumer.Poll(ctx, BatchOptions{MaxRecords: 3, MaxWait: time.Minute}))
+	must(0, client.SendAsync(ctx, out, Record{}, func(Stored, error) { expectError(t, consumer.Commit(ctx), nil) }))
+	must(0, client.Flush(ctx))
+	must(0, consumer.Close(ctx))
+	expectLeftAt(t, client, topic, 3)
+}

@@ -46,6 +46,15 @@ type retryLater struct{ delay time.Duration }
 
 func (retryLater) Error() string { return "taffrail: retry later" }
 
+// Reject returns an error with which a handler says that no attempt can succeed. The record gets no
+// further one: a queue makes it a dead letter, and a consumer follows [Retry.OnFailure]. With
+// [KeepTrying], the consumer ends with an error. It may be wrapped.
+func Reject(cause error) error { return rejection{cmp.Or(cause, errors.New("rejected"))} }
+
+type rejection struct{ error }
+
+func (r rejection) Unwrap() error { return r.error }
+
 // resolve fills in the defaults, and refuses contradictions.
 func (r Retry) resolve(fallback FailureAction, topics []string) (Retry, error) {
 	if r.DeadLetter != "" {
@@ -80,6 +89,12 @@ type verdict struct {
 func (r Retry) judge(err error, failures int) verdict {
 	if errors.Is(err, ErrStop) {
 		return verdict{action: Stop, failures: failures + 1}
+	}
+	if _, ok := errors.AsType[rejection](err); ok {
+		if r.OnFailure == KeepTrying {
+			return verdict{action: Stop, failures: failures + 1}
+		}
+		return verdict{action: r.OnFailure, failures: failures + 1}
 	}
 	delay := r.Backoff
 	for doubled := 0; doubled < failures && delay < maxBackoff; doubled++ {

@@ -23,7 +23,8 @@ type ProcessOptions struct {
 // handler fails is repeated until it succeeds, unless [Retrying] makes another choice.
 //
 // Process ends with its context or with [Consumer.Close], after the running handlers. A handler's
-// panic commits the finished records, and continues on the caller's goroutine.
+// panic commits the finished records, and continues on the caller's goroutine. With a dead-letter
+// topic, it is a failed attempt instead.
 func (c *Consumer) Process(ctx context.Context, options ProcessOptions, handle Handler) error {
 	f, err := c.processFailures()
 	switch {
@@ -36,7 +37,7 @@ func (c *Consumer) Process(ctx context.Context, options ProcessOptions, handle H
 	case options.Concurrency <= 1:
 		return c.runSerially(ctx, f, handle)
 	}
-	p := &pool{consumer: c, failures: f, handle: handle, size: options.Concurrency, lanes: map[*holding]*lane{}}
+	p := &pool{consumer: c, failures: f, handle: guarded(f, handle), size: options.Concurrency, lanes: map[*holding]*lane{}}
 	return c.loop(ctx, concurrent, f.prepare, func() error { return p.run(ctx) })
 }
 

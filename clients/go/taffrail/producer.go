@@ -39,6 +39,7 @@ type producer struct {
 	serial     uint64 // of the latest SendAsync
 	outputs    map[*outputs]bool
 	progress   signal // for outputs.wait
+	committing bool   // a callback waits for a commit
 	refusing   bool
 	stats      ClientStats
 	watched    bool // the application reads the statistics
@@ -62,12 +63,12 @@ func (p *producer) onDone(b *batch) {
 	if p.countBuffered(-b.count, -b.size); b.err == nil {
 		p.stats.Sent += int64(b.count)
 		b.acknowledged = true
-		p.progress.notify()
 	} else {
 		p.stats.Failed += int64(b.count)
 	}
 	p.finished = append(p.finished, b)
 	p.finishing.notify()
+	p.progress.notify()
 }
 
 func (p *producer) isInCallback() bool { return p.calling.Load() && p.reporters.hasCaller() }
@@ -171,9 +172,7 @@ func (p *producer) report() {
 		if b.err != nil && b.unobserved {
 			first := cmp.Or(p.unobserved, b.err)
 			p.unobserved = first.withOutcome(first.MaybeStored || b.err.MaybeStored)
-			for each := range p.outputs {
-				each.onUnseen(b)
-			}
+			p.showUnseen(b)
 		}
 		p.occupied -= b.size
 		delete(p.pending, b)

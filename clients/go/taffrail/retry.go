@@ -7,6 +7,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"strings"
@@ -60,6 +62,38 @@ func (c *Consumer) processFailures() (*failures, error) {
 	}
 	policy, err := cmp.Or(c.settings.retry, &Retry{}).resolve(KeepTrying, c.settings.membership.GetTopics())
 	return &failures{consumer: c, policy: policy, patient: true}, err
+}
+
+// recovering returns a handler that logs a panic, and returns it as an error.
+func recovering[T any](logger *slog.Logger, handle func(context.Context, T) error) func(context.Context, T) error {
+	return func(ctx context.Context, input T) (err error) {
+		defer func() {
+			if cause := recover(); cause != nil {
+				err = fmt.Errorf("taffrail: the handler panicked: %v", cause)
+				logger.Error(err.Error(), "stack", string(debug.Stack()))
+			}
+		}()
+		return handle(ctx, input)
+	}
+}
+
+// guarded adapts a handler to the policy. A panic is a failed attempt only with a dead-letter topic,
+// which lets the consumer pass the record without losing it.
+func guarded[T any](f *failures, handle func(context.Context, T) error) func(context.Context, T) error {
+	switch f.policy.OnFailure {
+	case DeadLetter:
+		return recovering(f.consumer.client.logger, handle)
+	case KeepTrying:
+		return func(ctx context.Context, input T) error {
+			err := handle(ctx, input)
+			if _, ok := errors.AsType[rejection](err); ok {
+				return fmt.Errorf("taffrail: the handler has rejected a record, but there is no dead-letter topic; set Retry.DeadLetter, or OnFailure Skip: %w", err)
+			}
+			return err
+		}
+	default:
+		return handle
+	}
 }
 
 // hasPolicy reports false for a loop that ends at the first failure.
@@ -163,7 +197,7 @@ func (f *failures) store(ctx context.Context, l *loan, letter Record) (bool, err
 }
 
 func (c *Consumer) deadLetterHeaders(r *Record, attempts int, cause error) []Header {
-	text := cause.Error()
+	text := fmt.Sprint(cause) // Error panics if cause holds a nil pointer
 	origin := []Header{
 		{"taffrail-origin-topic", []byte(r.Topic)},
 		{"taffrail-origin-partition", strconv.AppendInt(nil, int64(r.Partition), 10)},

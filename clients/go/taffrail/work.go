@@ -3,11 +3,9 @@
 package taffrail
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
 	"strings"
 	"sync"
 	"time"
@@ -30,20 +28,16 @@ type Task struct {
 // task; see also [Reject], [RetryLater] and [ErrStop].
 type TaskHandler func(ctx context.Context, task *Task) error
 
-// Reject returns an error with which a [TaskHandler] says that no attempt can succeed. The record
-// becomes a dead letter at once. It may be wrapped.
-func Reject(cause error) error { return rejection{cmp.Or(cause, errors.New("rejected"))} }
-
-type rejection struct{ error }
-
-func (r rejection) Unwrap() error { return r.error }
+// ErrTaskLost is the [context.Cause] of a handler's context when the queue has taken its task away,
+// as after the queue's timeout. The handler should return an error, because nil counts as success.
+var ErrTaskLost = errors.New("taffrail: the task is lost")
 
 // Work passes the tasks of a work queue to at most so many handlers at a time, up to 1,000. It
 // continues through outages. It ends with its context, with [Client.Close], or with a final error
 // such as UNKNOWN_GROUP. Then it waits for the running handlers, and reports their outcomes.
 //
-// Handlers get the context. Once that has ended, their errors spend no attempt. A handler's panic
-// does, and continues on the caller's goroutine.
+// Once the context has ended, errors of handlers spend no attempt. A handler's own context also ends
+// with [ErrTaskLost]. A handler's panic is logged, and is a failed attempt.
 func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, concurrency int) error {
 	switch {
 	case handle == nil:
@@ -53,13 +47,20 @@ func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, con
 	case concurrency < 1 || concurrency > maxTasks:
 		return fmt.Errorf("taffrail: concurrency must be 1 to %d, but is %d", maxTasks, concurrency)
 	}
-	w := &worker{client: c, queue: queue, handle: handle, ended: make(chan struct{})}
+	w := &worker{
+		client: c, queue: queue, handle: recovering(c.logger, handle), places: make(workPlaces, concurrency),
+		opened: make(chan struct{}), ended: make(chan struct{}),
+	}
+	w.endOpening = sync.OnceFunc(func() { close(w.opened) })
 	w.ready.L = &w.mu
 	w.settler = newSettler(c, queue, w.stop)
 	if !c.register(w) {
 		return errClosed()
 	}
 	defer c.unregister(w)
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	return w.run(ctx, concurrency)
 }
 
@@ -71,14 +72,16 @@ type worker struct {
 	settler    *settler
 	handlers   goroutines
 	failureLog tally
+	opened     chan struct{} // until then the broker may deal tasks, but stop lacks a token
+	endOpening func()
 	ended      chan struct{}
 
-	mu       sync.Mutex
-	ready    sync.Cond
-	waiting  []*pb.Task
-	resume   string
-	err      error // why no more tasks begin
-	panicked any
+	mu      sync.Mutex
+	ready   sync.Cond
+	waiting []*pb.Task
+	resume  string
+	err     error // why no more tasks begin
+	places  workPlaces
 }
 
 func (w *worker) run(ctx context.Context, concurrency int) error {
@@ -88,17 +91,19 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 	defer context.AfterFunc(ctx, func() { w.stop(ctx.Err()) })()
 	streaming, endStream := context.WithCancel(context.Background())
 	var stream, handlers sync.WaitGroup
-	stream.Go(func() { w.stop(w.read(streaming, concurrency)) })
+	stream.Go(func() {
+		defer w.endOpening()
+		w.stop(w.read(streaming, concurrency))
+	})
 	stream.Go(w.settler.run)
-	for range concurrency {
-		handlers.Go(func() { w.serve(ctx) })
+	for i := range w.places {
+		handlers.Go(func() { w.serve(ctx, &w.places[i]) })
 	}
 	handlers.Wait()
+	await(streaming, w.opened, silentTicks*workTick)
 	unreported := w.settler.finish()
 	endStream()
-	if stream.Wait(); w.panicked != nil {
-		panic(w.panicked)
-	}
+	stream.Wait()
 	if isOnlyStop(w.err) || (unreported != nil && ctx.Err() != nil && errors.Is(w.err, ctx.Err())) {
 		return unreported // alone, because callers ignore the end of their context
 	} else if unreported != nil && !errors.Is(w.err, unreported) {
@@ -107,16 +112,18 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 	return w.err
 }
 
-func (w *worker) serve(ctx context.Context) {
+func (w *worker) serve(ctx context.Context, p *workPlace) {
 	w.handlers.enter()
 	defer w.handlers.exit()
-	for task := w.next(ctx); task != nil; task = w.next(ctx) {
-		w.attempt(ctx, task)
+	p.ctx, p.cancel = context.WithCancelCause(ctx)
+	defer func() { p.cancel(nil) }()
+	for task := w.next(ctx, p); task != nil; task = w.next(ctx, p) {
+		w.attempt(ctx, p, task)
 	}
 }
 
 // next waits for a task. It returns nil once the worker stops.
-func (w *worker) next(ctx context.Context) (task *pb.Task) {
+func (w *worker) next(ctx context.Context, p *workPlace) *pb.Task {
 	w.stop(ctx.Err())
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -124,20 +131,31 @@ func (w *worker) next(ctx context.Context) (task *pb.Task) {
 		w.ready.Wait()
 	}
 	if w.err == nil {
-		task, w.waiting[0], w.waiting = w.waiting[0], nil, w.waiting[1:]
+		p.task, w.waiting[0], w.waiting = w.waiting[0], nil, w.waiting[1:]
 	}
-	return task
+	return p.task
 }
 
-func (w *worker) attempt(ctx context.Context, task *pb.Task) {
-	hasReturned := false
+func (w *worker) free(ctx context.Context, p *workPlace) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if p.isLost {
+		p.ctx, p.cancel = context.WithCancelCause(ctx)
+	}
+	p.task, p.isLost = nil, false
+}
+
+func (w *worker) attempt(ctx context.Context, p *workPlace, task *pb.Task) {
+	err := errNoReturn // stays after runtime.Goexit
 	defer func() {
-		if !hasReturned { // also after runtime.Goexit
-			w.abort(task, recover())
-		}
+		w.free(ctx, p)
+		w.report(ctx, task, err)
 	}()
-	err := w.handle(ctx, taskOf(task))
-	if hasReturned = true; errors.Is(err, ErrStop) {
+	err = w.handle(p.ctx, taskOf(task))
+}
+
+func (w *worker) report(ctx context.Context, task *pb.Task, err error) {
+	if errors.Is(err, ErrStop) || errors.Is(err, errNoReturn) {
 		w.stop(err)
 	}
 	switch _, isLater := errors.AsType[retryLater](err); {
@@ -156,41 +174,43 @@ func (w *worker) attempt(ctx context.Context, task *pb.Task) {
 	}
 }
 
-// abort ends the worker after a panic. The attempt counts, so that one record cannot end all workers forever.
-func (w *worker) abort(task *pb.Task, panicked any) {
-	err := fmt.Errorf("taffrail: the handler did not return: %v", panicked)
-	w.client.logger.Error(err.Error(), "queue", w.queue, "stack", string(debug.Stack()))
-	w.stop(err)
-	w.settler.add(failedTask(task.GetId(), err))
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if w.panicked == nil {
-		w.panicked = panicked
+func (w *worker) receive(response *pb.WorkResponse) {
+	defer w.endOpening()
+	for _, task := range w.accept(response) {
+		w.client.logger.Warn("taffrail: a task is lost, as after the queue's timeout; its handler is told to end, and keeps its place until then",
+			"queue", w.queue, "topic", task.GetTopic(), "partition", task.GetPartition(), "offset", task.GetRecord().GetOffset(), "attempt", task.GetAttempt())
 	}
 }
 
-func (w *worker) receive(response *pb.WorkResponse) {
+func (w *worker) accept(response *pb.WorkResponse) (lost []*pb.Task) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	if w.err != nil && w.resume == "" {
+		w.settler.add(&pb.SettleRequest{Stop: response.GetResume()})
+	}
 	if len(response.GetLost()) > 0 {
 		w.releaseLocked()
 	}
-	w.resume, w.waiting = response.GetResume(), append(w.waiting, response.GetTasks()...)
+	w.resume, lost = response.GetResume(), w.places.lose(response)
+	for _, task := range response.GetTasks() {
+		w.waiting = append(w.waiting, task)
+		w.ready.Signal()
+	}
 	if w.err != nil {
 		w.releaseLocked()
 	}
-	for range w.waiting {
-		w.ready.Signal()
+	return lost
+}
+
+func (w *worker) onBreak() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.releaseLocked(); w.err != nil {
+		w.endOpening()
 	}
 }
 
-// release returns the tasks that no handler has begun.
-func (w *worker) release() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.releaseLocked()
-}
-
+// releaseLocked returns the tasks that no handler has begun.
 func (w *worker) releaseLocked() {
 	for _, task := range w.waiting {
 		w.settler.add(&pb.SettleRequest{Release: []string{task.GetId()}})
@@ -226,7 +246,7 @@ func taskOf(task *pb.Task) *Task {
 
 // failedTask returns the outcome of a handler's error.
 func failedTask(id string, err error) *pb.SettleRequest {
-	text := err.Error()
+	text := fmt.Sprint(err) // Error panics if err holds a nil pointer
 	text = strings.ToValidUTF8(text[:min(len(text), maxErrorBytes)], "")
 	if _, ok := errors.AsType[rejection](err); ok {
 		return &pb.SettleRequest{Reject: []*pb.TaskRejection{{Id: id, Error: text}}}

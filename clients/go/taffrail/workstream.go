@@ -41,7 +41,7 @@ func (w *worker) read(ctx context.Context, concurrency int) error {
 		} else if failure == nil {
 			continue
 		}
-		if w.release(); !failure.isPassing() {
+		if w.onBreak(); !failure.isPassing() {
 			return failure
 		}
 		failures++

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 import { AsyncLocalStorage } from "node:async_hooks";
-import { hasRun, WrongUse } from "./checks.js";
-import { RetryLater } from "./policy.js";
+import { hasRun } from "./checks.js";
+import { NotThrown, Reject, RetryLater } from "./policy.js";
 
 interface Call {
   owner: Calls;
@@ -26,8 +26,7 @@ export class Calls {
     this.#running++;
     try {
       const result = hasRun(await current.run(call, callback, argument));
-      if (result instanceof RetryLater)
-        throw new WrongUse("the function returned RetryLater: throw it instead");
+      if (result instanceof RetryLater || result instanceof Reject) throw new NotThrown(result);
       return result;
     } finally {
       this.#running--;

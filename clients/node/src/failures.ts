@@ -24,7 +24,7 @@ export class Failures {
       await this.producer.learn(this.policy.deadLetter, () => !stopped.aborted, stopped);
   }
 
-  /** Notes that a handler has thrown, and returns the next step. */
+  /** Notes that a handler has thrown, and returns the next step. Throws if a rejected record has nowhere to go. */
   judge(records: ConsumedRecord[], thrown: unknown, earlier: number): Verdict {
     const verdict = decide(this.policy, thrown, earlier);
     if (verdict.failures === earlier) return verdict;
@@ -37,6 +37,10 @@ export class Failures {
       const others = count > 1 ? `, the last of ${count} failed attempts` : "";
       return `${name}: attempt ${verdict.failures} for ${which} failed${others}: ${withStack(thrown)}`;
     });
+    if (verdict.action === "stop" && this.policy.onFailure === "retry") {
+      const advice = 'there is no dead-letter topic: set deadLetter, or onFailure "skip"';
+      throw new Error(`the handler has rejected ${which}, but ${advice}`, { cause: thrown });
+    }
     return verdict;
   }
 

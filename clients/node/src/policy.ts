@@ -18,15 +18,35 @@ export const RETRY_OPTIONS = {
 export class RetryLater extends Error {
   override readonly name = "RetryLater";
 
-  constructor(
-    /** Default: the back-off. */
-    readonly delayMs?: number,
-  ) {
+  readonly delayMs?: number;
+
+  /** Without a delay or with a negative one, the back-off applies. */
+  constructor(delayMs?: number) {
     super("the handler asks to be called again later");
-    if (delayMs !== undefined && !(Number.isFinite(delayMs) && delayMs >= 0)) {
-      throw new check.WrongUse(`RetryLater takes milliseconds from 0, but found ${String(delayMs)}`);
-    }
+    if (delayMs === undefined) return;
+    if (!Number.isFinite(delayMs))
+      throw new WrongDelay(`RetryLater takes milliseconds, but found ${String(delayMs)}`);
+    if (delayMs >= 0) this.delayMs = delayMs;
   }
+}
+
+/** Thrown by the handler of a record that can never succeed. It gets no further attempt. It may be a `cause`. */
+export class Reject extends Error {
+  override readonly name = "Reject";
+}
+
+/** Wrong use of RetryLater. It is a failed attempt, but never makes a consumer skip records. */
+class WrongDelay extends TypeError {}
+
+/** A handler has returned RetryLater or Reject. */
+export class NotThrown extends check.WrongUse {
+  constructor(result: Error) {
+    super(`the function returned ${result.name}: throw it instead`);
+  }
+}
+
+export function isRejection(thrown: unknown): boolean {
+  return withCauses(thrown).some((each) => each instanceof Reject);
 }
 
 export function retryLaterIn(thrown: unknown): RetryLater | undefined {
@@ -71,11 +91,17 @@ export function decide(
   earlier: number,
 ): Verdict {
   const delayMs = Math.max(backoffMs, Math.min(backoffMs * 2 ** Math.min(earlier, 64), MAX_BACKOFF_MS));
-  if (withCauses(thrown).some((each) => each instanceof check.WrongUse))
+  if (
+    withCauses(thrown).some(
+      (each) => each instanceof check.WrongUse || (each instanceof WrongDelay && onFailure === "skip"),
+    )
+  )
     return { action: "stop", failures: earlier };
+  const last = onFailure === "stop" || onFailure === "retry" ? "stop" : "giveUp";
+  if (isRejection(thrown)) return { action: last, failures: earlier + 1 };
   const later = retryLaterIn(thrown);
   if (later) return { action: "retry", failures: earlier, delayMs: later.delayMs ?? delayMs };
   const failures = earlier + 1;
   if (failures < attempts) return { action: "retry", failures, delayMs };
-  return { action: onFailure === "stop" ? "stop" : "giveUp", failures };
+  return { action: last, failures };
 }

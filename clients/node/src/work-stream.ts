@@ -87,6 +87,10 @@ export class Settler {
     this.#sending ??= this.#sendAll();
   }
 
+  get isBusy(): boolean {
+    return this.#sending !== undefined;
+  }
+
   /** Resolves when all outcomes are reported, or a further request timeout has passed. */
   async finish(): Promise<void> {
     this.#isLast = true;

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { setTimeout as sleep } from "node:timers/promises";
 import { hasPromises, NOT_AWAITED } from "./attempt.js";
 import { Calls } from "./calls.js";
 import { WrongUse } from "./checks.js";
@@ -8,24 +9,25 @@ import type { ConsumedRecord as WireRecord } from "./generated/taffrail/v1/log_s
 import type { Task as WireTask, WorkResponse } from "./generated/taffrail/v1/queue_service_pb.js";
 import { summary, withStack } from "./log.js";
 import type { Outputs } from "./outputs.js";
-import { retryLaterIn } from "./policy.js";
+import { isRejection, NotThrown, retryLaterIn } from "./policy.js";
 import type { ConsumedRecord } from "./records.js";
 import { onAbort, Signal } from "./waiting.js";
 import { type Outcome, readTasks, Settler, type TaskListener } from "./work-stream.js";
 
 const MAX_ERROR_CHARACTERS = 512;
 const MAX_DELAY_MS = 365 * 86_400_000;
+const OPEN_MS = 5_000;
+/** Time for which handlers may keep the event loop, before outcomes and pings get their turn. */
+const TURN_MS = 100;
+const MAX_REPORT_MS = 1_000;
 
 /** Attempt at a record of a work queue. */
 export interface Task {
   readonly record: ConsumedRecord;
   /** From 1. */
   readonly attempt: number;
-}
-
-/** Thrown by the handler of a task that can never succeed. It becomes a dead letter at once. It may be a `cause`. */
-export class Reject extends Error {
-  override readonly name = "Reject";
+  /** Aborted when the queue has taken the task away, as after its timeout. The handler should throw then. */
+  readonly signal: AbortSignal;
 }
 
 /** Call of `work`. */
@@ -34,8 +36,11 @@ export class Worker implements TaskListener {
   readonly #changed = new Signal();
   readonly #settler: Settler;
   readonly #waiting: WireTask[] = [];
+  readonly #running = new Map<WireTask, AbortController>();
   #resume = "";
-  #running = 0;
+  /** True while the broker may deal tasks, but `stop` lacks a token. */
+  #isOpening = true;
+  #isBeginning = false;
   #stopping = false;
   #failure?: { thrown: unknown };
 
@@ -55,13 +60,17 @@ export class Worker implements TaskListener {
   }
 
   async run(signal?: AbortSignal): Promise<void> {
+    if (signal?.aborted) return;
     const forget = onAbort(signal, () => this.stop());
     const stream = new AbortController();
     const terms = { queue: this.queue, maxTasks: this.concurrency };
-    const reading = readTasks(this.connection, terms, this, stream.signal).catch((error: unknown) =>
-      this.#fail(error),
-    );
-    while (!this.#stopping || this.#running > 0) await this.#changed.wait(Infinity);
+    const reading = readTasks(this.connection, terms, this, stream.signal).catch((error: unknown) => {
+      this.#isOpening = false;
+      this.#fail(error);
+    });
+    while (!this.#stopping || this.#running.size > 0) await this.#changed.wait(Infinity);
+    for (const end = performance.now() + OPEN_MS; this.#isOpening && performance.now() < end;)
+      await this.#changed.wait(Math.max(0, end - performance.now()));
     await this.#settler.finish();
     stream.abort();
     await reading;
@@ -70,48 +79,85 @@ export class Worker implements TaskListener {
   }
 
   receive(response: WorkResponse): void {
-    this.#resume = response.resume;
-    if (response.lost.length > 0) this.broken();
+    if (this.#stopping && !this.#resume) this.#settler.add({ stop: response.resume });
+    [this.#resume, this.#isOpening] = [response.resume, false];
+    if (response.lost.length > 0) this.#release();
     this.#waiting.push(...response.tasks);
-    if (this.#stopping) this.broken();
-    this.#begin();
+    this.#signalLosses(response);
+    if (this.#stopping) this.stop();
+    void this.#begin();
+  }
+
+  /** Tells the handlers whose task is named as lost, or whose record comes again. */
+  #signalLosses({ lost, tasks }: WorkResponse): void {
+    const again = new Set(tasks.map(placeOf));
+    for (const [task, loss] of this.#running) {
+      if (!(lost.includes(task.id) || again.has(placeOf(task))) || loss.signal.aborted) continue;
+      const why = `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} is lost, as after the queue's timeout`;
+      this.connection.log.warn(`${why}. Its handler is told to end, and keeps its place until then`);
+      loss.abort(new Error(why));
+    }
+  }
+
+  broken(): void {
+    this.#release();
+    if (this.#stopping) this.#isOpening = false;
+    this.#changed.notify();
   }
 
   /** Returns the tasks that no handler has begun. */
-  broken(): void {
+  #release(): void {
     const release = this.#waiting.splice(0).map((task) => task.id);
     if (release.length > 0) this.#settler.add({ release });
   }
 
-  #begin(): void {
-    for (let task; this.#running < this.concurrency && (task = this.#waiting.shift());) {
-      this.#running++;
-      void this.#attempt(task).then((outcome) => {
-        this.#settler.add(outcome);
-        this.#running--;
-        this.#begin();
-        if (this.#stopping) this.#changed.notify();
-      });
+  async #begin(): Promise<void> {
+    if (this.#isBeginning) return;
+    this.#isBeginning = true;
+    let turnEnd = performance.now() + TURN_MS;
+    for (let task; this.#running.size < this.concurrency && (task = this.#waiting.shift());) {
+      void this.#serve(task);
+      await Promise.resolve(); // from a microtask, the next tick follows all other microtasks
+      await new Promise((resolve) => process.nextTick(resolve));
+      if (performance.now() < turnEnd) continue;
+      await this.#letReport();
+      turnEnd = performance.now() + TURN_MS;
     }
+    this.#isBeginning = false;
   }
 
-  async #attempt(task: WireTask): Promise<Outcome> {
-    const record = recordOf(task);
-    const place = `${record.topic}-${record.partition}@${record.offset}`;
+  /** Waits for the outcomes so far to be sent, which takes several turns. The next handler may block too. */
+  async #letReport(): Promise<void> {
+    const end = performance.now() + MAX_REPORT_MS;
+    do await sleep(2);
+    while (this.#settler.isBusy && performance.now() < end);
+  }
+
+  async #serve(task: WireTask): Promise<void> {
+    const loss = new AbortController();
+    this.#running.set(task, loss);
+    this.#settler.add(await this.#attempt(task, loss));
+    this.#running.delete(task);
+    void this.#begin();
+    if (this.#stopping) this.#changed.notify();
+  }
+
+  async #attempt(task: WireTask, loss: AbortController): Promise<Outcome> {
+    // The signal is not enumerable, so that a task can be cloned for a worker thread.
+    const given = Object.defineProperty({ record: recordOf(task), attempt: task.attempt }, "signal", {
+      get: () => loss.signal,
+    });
     try {
-      const result = await this.#calls.run(this.handler, { record, attempt: task.attempt });
+      const result = await this.#calls.run(this.handler, given as Task);
       if (hasPromises(result)) throw new WrongUse(NOT_AWAITED);
-      if (result instanceof Reject) throw new WrongUse("the function returned Reject: throw it instead");
       return { done: [task.id] };
     } catch (thrown) {
-      if (withCauses(thrown).some((each) => each instanceof WrongUse)) {
-        this.#fail(thrown);
-        return { release: [task.id] };
-      }
-      if (!retryLaterIn(thrown)) {
+      if (withCauses(thrown).some((each) => each instanceof WrongUse && !(each instanceof NotThrown))) {
+        this.#fail(thrown); // the attempt counts, so that one record cannot end all workers forever
+      } else if (!retryLaterIn(thrown)) {
         this.connection.log.tally(`attempts of queue ${this.queue}`, 1, (count) => {
           const others = count > 1 ? `, the last of ${count} failed attempts` : "";
-          return `queue ${this.queue}: attempt ${task.attempt} for ${place} failed${others}: ${withStack(thrown)}`;
+          return `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} failed${others}: ${withStack(thrown)}`;
         });
       }
       return failed(task.id, thrown);
@@ -127,7 +173,7 @@ export class Worker implements TaskListener {
   stop(): void {
     if (this.#resume && !this.#stopping) this.#settler.add({ stop: this.#resume });
     this.#stopping = true;
-    this.broken();
+    this.#release();
     this.#changed.notify();
   }
 }
@@ -135,11 +181,15 @@ export class Worker implements TaskListener {
 function failed(id: string, thrown: unknown): Outcome {
   // The buffer replaces half a pair of surrogates, which protobuf would refuse.
   const error = Buffer.from(summary(thrown).slice(0, MAX_ERROR_CHARACTERS)).toString();
-  if (withCauses(thrown).some((each) => each instanceof Reject)) return { reject: [{ id, error }] };
+  if (isRejection(thrown)) return { reject: [{ id, error }] };
   const later = retryLaterIn(thrown);
   const delayMs =
     later?.delayMs === undefined ? undefined : BigInt(Math.ceil(Math.min(later.delayMs, MAX_DELAY_MS)));
   return { retry: [{ id, error, delayMs, keepAttempt: later !== undefined }] };
+}
+
+function placeOf({ topic, partition, record }: WireTask): string {
+  return `${topic}-${partition}@${record?.offset}`;
 }
 
 function recordOf({ topic, partition, record }: WireTask): ConsumedRecord {

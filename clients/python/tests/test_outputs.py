@@ -120,6 +120,38 @@ class OutputsTest(ConsumerCase):
         self.forward(send)
         self.assert_leaves_at(3)
 
+    def test_a_result_shows_only_the_failure_of_its_own_record(self):
+        with self.consume(auto_commit=False) as consumer:
+            consumer.poll(max_records=3, timeout=50)
+            self.client.send(self.out, "unseen")
+            self.assertRaises(taffrail.TaffrailError, self.client.send(self.out, "seen").result)
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", consumer.commit)
+        self.assert_leaves_at(0)
+
+    def test_the_outputs_of_a_failed_attempt_stop_nothing(self):
+        keys = iter([None])
+
+        def handle(record):
+            key = next(keys, "key")
+            for delivery in [self.client.send(self.out, bytes(40_000), key=key) for _ in range(2)]:
+                delivery.result()
+            if record.offset == 2:
+                consumer.stop()
+
+        with self.consume() as consumer:
+            consumer.process(handle, backoff=0)
+        self.assert_leaves_at(3)
+
+    def test_the_callback_of_a_failed_record_may_commit(self):
+        stored = []
+        with self.consume(auto_commit=False) as consumer:
+            consumer.poll(max_records=3, timeout=50)
+            self.client.send(
+                self.out, "no key", on_delivery=lambda *_: stored.append(consumer.commit())
+            )
+            self.client.flush()
+        self.assertEqual([True], stored)
+
     def test_a_task_whose_output_has_failed_runs_again(self):
         self.judge.create_queue(self.topic, self.topic)
         with self.assertRaisesRegex(taffrail.TaffrailError, f"{self.out} have failed"):

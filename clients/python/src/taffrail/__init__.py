@@ -5,11 +5,11 @@ from taffrail._client import Client, Delivery, TransactionalProducer, connect
 from taffrail._consumer import Consumer, Reader
 from taffrail._consumer_stats import ConsumerStats, PartitionStats
 from taffrail._errors import TaffrailError
-from taffrail._policy import RetryLater
+from taffrail._policy import Reject, RetryLater
 from taffrail._producer import ClientStats
 from taffrail._records import NewRecord, Record, Stored
 from taffrail._settings import Start
-from taffrail._tasks import Reject, Task
+from taffrail._tasks import Task
 from taffrail._tracing import trace_context
 from taffrail._transactions import Transaction
 

@@ -13,7 +13,7 @@ from taffrail._calls import Call, Work
 from taffrail._feed import Feed
 from taffrail._partition import Chunk, Partition, TopicPartition
 from taffrail._records import Record, for_attempt
-from taffrail._retries import Retries
+from taffrail._retries import Retries, attempt
 from taffrail._scheduler import Job, Scheduler
 
 _REFILL_RECORDS = 256
@@ -141,13 +141,15 @@ class Dispatcher:
         call = Call(self._handler, for_attempt(job.record))
         is_done, delay = False, None
         try:
-            yield call
+            yield from attempt(call)
             if call.error is None:
                 is_done = True
                 return
             job.failed, delay = self._retries.after_failure([job.record], job.failed, call.error)
             if delay is None:
-                is_done = yield from self._retries.give_up(chunk, job.record, call.error)
+                is_done = yield from self._retries.give_up(
+                    chunk, job.record, call.error, job.failed
+                )
         except Exception as error:
             self.fail(error)
         finally:

@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from taffrail import _errors
+from taffrail._attempts import Attempt
 from taffrail._errors import TaffrailError
 from taffrail._records import Prepared, Stored
 from taffrail._waiting import Signal
@@ -41,6 +42,8 @@ class Batch:
     size: int = 0
     listeners: list[tuple[int, OnDelivery]] = field(default_factory=list)  # with a record's index
     reported: int = 0  # records whose failure reaches the application without `flush`
+    attempts: list[Attempt | None] = field(default_factory=list)  # of each record from `send`
+    seen: set[int] = field(default_factory=set)  # records whose own result the application gets
     serial: float = math.inf  # of its first record from `send`
     sealed: bool = False
     awaited: bool = False
@@ -65,6 +68,7 @@ class Batch:
         if extra.on_delivery is not None:
             self.listeners.append((index, extra.on_delivery))
             self.reported += 1
+            self.seen.add(index)
 
 
 class Gate:
@@ -104,7 +108,7 @@ class Entry:
     """
 
     __slots__ = (
-        "batch", "extra", "headers", "index", "key",
+        "attempt", "batch", "extra", "headers", "index", "key",
         "partition", "serial", "size", "time_ms", "topic", "value",
     )  # fmt: skip
 
@@ -116,6 +120,7 @@ class Entry:
     time_ms: int
     size: int
     serial: float  # grows with each `send`; infinite for the calls that wait for their result
+    attempt: Attempt | None  # that has called `send`
     extra: Extra | None
     batch: Batch | None  # set by the producer's thread, after the index
     index: int
@@ -127,7 +132,7 @@ class Entry:
         entry = Entry()
         entry.key, entry.value, entry.headers, entry.time_ms, entry.size = record
         entry.topic, entry.partition, entry.extra, entry.batch = topic, partition, extra, None
-        entry.serial = math.inf
+        entry.serial, entry.attempt = math.inf, None
         return entry
 
     @property

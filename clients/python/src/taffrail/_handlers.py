@@ -12,7 +12,7 @@ from taffrail._outage import LOG
 from taffrail._partition import Chunk
 from taffrail._records import Record, for_attempt
 from taffrail._results import is_left_over
-from taffrail._retries import Retries
+from taffrail._retries import Retries, attempt
 
 
 def one_by_one(feed: Feed, handler: Callable[[Record], object], retries: Retries) -> Work[None]:
@@ -25,7 +25,7 @@ def one_by_one(feed: Feed, handler: Callable[[Record], object], retries: Retries
             chunk.partition.failed_attempts, chunk.partition.was_paused = 0, False
         for record in chunk.records:
             chunk.given += 1
-            yield (call := Call(handler, for_attempt(record), is_run))
+            yield from attempt(call := Call(handler, for_attempt(record), is_run))
             if call.error is not None:
                 yield from _after_failure(feed, retries, chunk, call.error)
                 break
@@ -45,7 +45,7 @@ def _after_failure(feed: Feed, retries: Retries, chunk: Chunk, error: Exception)
     partition, record = chunk.partition, chunk.records[chunk.done]
     failed = partition.failed_attempts if partition.failed_offset == record.offset else 0
     failed, delay = retries.after_failure([record], failed, error)
-    is_done = delay is None and (yield from retries.give_up(chunk, record, error))
+    is_done = delay is None and (yield from retries.give_up(chunk, record, error, failed))
     with feed.subscription.lock:
         if is_done:
             chunk.done += 1
@@ -79,7 +79,7 @@ class Batches:
     def _try_whole(self) -> Work[None]:
         failed = 0
         while records := self._feed.hand_over(self._chunks):
-            yield (call := Call(self._handler, list(map(for_attempt, records))))
+            yield from attempt(call := Call(self._handler, list(map(for_attempt, records))))
             if call.error is None:
                 break
             self._withdraw()
@@ -100,15 +100,17 @@ class Batches:
                     return
                 if chunk not in self._chunks:
                     break
+                if delay is None:  # the next record
+                    own = failed
                 record, delay = chunk.records[chunk.done], None
                 chunk.given = chunk.done + 1
                 error = known
                 if known is None and (error := (yield from self._try_alone(chunk))) is not None:
-                    _, delay = self._retries.after_failure([record], failed, error)
+                    own, delay = self._retries.after_failure([record], own, error)
                 if error is None:
                     self._complete([chunk])
                 elif delay is None:
-                    if not (yield from self._retries.give_up(chunk, record, error)):
+                    if not (yield from self._retries.give_up(chunk, record, error, own)):
                         return
                     with self._lock:
                         self._retries.count_given_up()
@@ -117,7 +119,7 @@ class Batches:
     def _try_alone(self, chunk: Chunk) -> Work[Exception | None]:
         with self._lock:
             self._inbox.hand_over([chunk])
-        yield (call := Call(self._handler, [for_attempt(chunk.records[chunk.done])]))
+        yield from attempt(call := Call(self._handler, [for_attempt(chunk.records[chunk.done])]))
         self._withdraw()
         return call.error
 

@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Decision about a record whose handler has failed. Pure."""
 
+import numbers
 from dataclasses import dataclass
+from decimal import Decimal
 from typing import Literal, TypeAlias, TypeVar, get_args
 
 from taffrail import _checks
@@ -18,9 +20,12 @@ class RetryLater(Exception):
 
     Attributes:
         seconds: Time until then. None stands for the `backoff`, or 1 s in `on_assigned`.
+            So does a negative time, such as that until a moment which has just passed.
     """
 
     def __init__(self, seconds: float | None = None) -> None:
+        if isinstance(seconds, numbers.Real | Decimal) and float(seconds) < 0:
+            seconds = None
         if seconds is not None:
             try:
                 seconds = _checks.seconds("seconds", seconds)
@@ -30,8 +35,16 @@ class RetryLater(Exception):
         self.seconds = seconds
 
 
+class Reject(Exception):
+    """Raised by the handler of a record that can never succeed. It gets no further attempt."""
+
+
 class WrongDelay(TypeError, ValueError):
-    """Wrong use of RetryLater. As a failed attempt, it could make the consumer skip records."""
+    """Wrong use of RetryLater. It is a failed attempt, but never makes a consumer skip records."""
+
+
+class NotRaised(TypeError):
+    """A handler has returned RetryLater or Reject."""
 
 
 def unwrap(error: BaseException) -> list[BaseException]:
@@ -90,6 +103,8 @@ class Policy:
 
     def decide(self, failed: int, error: Exception) -> tuple[int, float | None]:
         """Returns the new count of failed attempts, and the seconds until the next one, if any."""
+        if find(Reject, error):
+            return failed + 1, None
         if later := find(RetryLater, error):
             return failed, self.backoff if later.seconds is None else later.seconds
         if failed + 1 >= self.attempts and self.on_failure != "retry":

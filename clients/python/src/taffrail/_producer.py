@@ -5,11 +5,11 @@ import contextlib
 import math
 import operator
 import weakref
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from time import monotonic, time_ns
 from typing import TypedDict
 
-from taffrail import _checks, _errors, _tracing
+from taffrail import _attempts, _checks, _errors, _tracing
 from taffrail._encoding import content_of
 from taffrail._entries import Batch, Entry, Extra, Gate, OnDelivery
 from taffrail._errors import TaffrailError
@@ -93,6 +93,8 @@ class Producer:
             [record], spans = self._traced(name, [prepare(value, key, headers, time_ms)])
             extra = Extra(on_delivery, spans) if spans or on_delivery is not None else None
             entry = Entry.of(name, record, partition, extra)
+        attempt = _attempts.latest.get()
+        entry.attempt = attempt if attempt and attempt.is_running else None
         topic = sender.topics.get(name)
         sender.spent = entry.serial = spent = sender.spent + entry.size
         if (
@@ -197,6 +199,7 @@ class Producer:
                 raise TimeoutError("the record is not acknowledged yet, and is still being sent")
             if error := batch.failure():
                 batch.reported = batch.count
+                batch.seen.add(entry.index)
                 raise error
             return batch.place(entry.index)
         finally:
@@ -275,8 +278,10 @@ class Producer:
         batches = [batch for batch in self._sender.unseen[:] if batch.reported < batch.count]
         for witness in self._sender.live_witnesses():
             witness.review()
+        own = None, _attempts.running()  # other handlers learn nothing from this call
         for batch in batches:
             batch.reported = batch.count
+            batch.seen.update(at for at, each in enumerate(batch.attempts) if each in own)
         if batches and (first := batches[0].error):
             raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
 
@@ -311,11 +316,29 @@ class Producer:
             yield from self._await_records(serial, math.inf)
             sender.await_turn()
             reporter, due = sender.reporter, sender.reporter.failures_end
-            yield from self._until(reporter.progress, lambda: reporter.delivered >= due, math.inf)
+            yield from self._until(
+                reporter.progress,
+                lambda: reporter.delivered >= due or reporter.is_committing,
+                math.inf,
+            )
 
-    def is_seen(self, batch: Batch) -> bool:
-        is_watched = any(entry.batch is batch for entry in self._watched.copy())
-        return is_watched or batch.reported >= batch.count
+    @contextlib.contextmanager
+    def committing(self) -> Iterator[None]:
+        """Keeps a commit in a callback from waiting for that callback, and for those behind it."""
+        reporter = self._sender.reporter
+        if in_callback := reporter.is_current_thread():
+            reporter.is_committing = True
+            reporter.progress.notify()
+        try:
+            yield
+        finally:
+            if in_callback:
+                reporter.is_committing = False
+
+    def unseen(self, batch: Batch) -> list[_attempts.Attempt | None]:
+        """Returns the senders of the records whose result the application has not asked for."""
+        seen = {entry.index for entry in self._watched.copy() if entry.batch is batch} | batch.seen
+        return [each for at, each in enumerate(batch.attempts) if at not in seen]
 
     # The end
 

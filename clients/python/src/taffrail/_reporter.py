@@ -39,6 +39,7 @@ class Reporter:
         self.failures_end = 0  # value of `posted` after the latest failed batch
         self.progress = Signal()
         self.is_blocked = False  # a receiver waits for the producer
+        self.is_committing = False  # a receiver waits for a commit
         self._on_room = on_room
         self._batches: deque[Batch] = deque()
         self._warnings: deque[str] = deque(maxlen=10_000)

@@ -5,13 +5,15 @@ import asyncio
 import inspect
 from concurrent import futures
 
-from taffrail._policy import RetryLater
+from taffrail._policy import NotRaised, Reject, RetryLater
 
 
 def refuse_unfinished(result: object, was_awaited: bool, is_lenient: bool) -> None:
     """Raises TypeError. With `is_lenient`, work may continue in the background."""
     if result is RetryLater or isinstance(result, RetryLater):
-        raise TypeError("a handler or callback has returned RetryLater. Raise it instead")
+        raise NotRaised("a handler or callback has returned RetryLater. Raise it instead")
+    if not is_lenient and (result is Reject or isinstance(result, Reject)):
+        raise NotRaised("a handler has returned Reject. Raise it instead")
     if inspect.iscoroutine(result):
         result.close()
     # The rows of some ORMs are awaitable, and are results all the same.

@@ -5,7 +5,8 @@ import math
 import time
 from collections.abc import Sequence
 
-from taffrail import _errors
+from taffrail import _attempts, _errors
+from taffrail._calls import Call, Work
 from taffrail._errors import TaffrailError
 from taffrail._feed import Feed
 from taffrail._outage import LOG
@@ -17,6 +18,16 @@ from taffrail._waiting import Signal, Steps
 
 _MAX_ERROR_BYTES = 1_000
 _LOG_SECONDS = 10
+
+
+def attempt(call: Call) -> Work[None]:
+    """Calls a handler. If it fails, no commit depends on the records that it has sent."""
+    own = _attempts.begin()
+    try:
+        yield call
+        own.has_finished_input |= call.error is None
+    finally:
+        own.is_running = False
 
 
 class Retries:
@@ -42,16 +53,20 @@ class Retries:
     ) -> tuple[int, float | None]:
         """Returns the policy's decision. Raises the error if that ends the consumer."""
         failed, delay = self._policy.decide(failed, error)
-        if not find(RetryLater, error):
+        if delay is None or not find(RetryLater, error):
             self._report(records, failed, error)
-        if find(WrongDelay, error) or (delay is None and self._policy.on_failure == "stop"):
+        choice = self._policy.on_failure
+        if (choice == "skip" and find(WrongDelay, error)) or (choice == "stop" and delay is None):
             raise error
+        if choice == "retry" and delay is None:
+            raise ValueError(
+                f"the handler has rejected {_place_of(records)}, but there is no dead-letter "
+                "topic. Pass dead_letter=, or on_failure='skip'"
+            ) from error
         return failed, delay
 
     def _report(self, records: Sequence[Record], attempt: int, error: Exception) -> None:
-        place = "{}-{}@{}".format(*records[0][:3])
-        if len(records) > 1:
-            place = f"{len(records)} records, beginning with {place}"
+        place = _place_of(records)
         self._subscription.last_error = f"{place}: {describe(error)}"
         with self._subscription.lock:
             self._monitor.failed_attempts += 1
@@ -67,17 +82,18 @@ class Retries:
             exc_info=error,
         )
 
-    def give_up(self, chunk: Chunk, record: Record, error: Exception) -> Steps[bool]:
+    def give_up(self, chunk: Chunk, record: Record, error: Exception, failed: int) -> Steps[bool]:
         """Skips a record or stores its dead letter. Returns False if the next owner has to."""
         topic = self._policy.dead_letter
         if chunk.is_void() or self._subscription.over.is_set():
             return False
-        if topic and not (yield from self._store(topic, chunk, record, error)):
+        failed = min(failed, self._policy.attempts)  # without the extra call after a failed list
+        if topic and not (yield from self._store(topic, chunk, record, error, failed)):
             return False
         LOG.error(
             "%s-%d@%d failed %d times, and %s: %s",
             *record[:3],
-            self._policy.attempts,
+            failed,
             f"is now in {topic}" if topic else "is skipped",
             describe(error),
         )
@@ -90,14 +106,16 @@ class Retries:
         else:
             self._monitor.skipped += 1
 
-    def _store(self, topic: str, chunk: Chunk, record: Record, error: Exception) -> Steps[bool]:
+    def _store(
+        self, topic: str, chunk: Chunk, record: Record, error: Exception, failed: int
+    ) -> Steps[bool]:
         def is_unwanted() -> bool:
             return self._subscription.stopping or not chunk.is_wanted()
 
         def is_cancelled() -> bool:  # not while a broker answers, or the letter is stored twice
             return is_unwanted() and not self._subscription.is_live()
 
-        letter = prepare(record.value, record.key, self._headers(record, error), None)
+        letter = prepare(record.value, record.key, self._headers(record, error, failed), None)
         while True:
             try:
                 return (yield from self._producer.store(topic, letter, is_cancelled)) is not None
@@ -110,17 +128,24 @@ class Retries:
                 return False
             yield Signal().wait(1)
 
-    def _headers(self, record: Record, error: Exception) -> list[tuple[str, bytes | str]]:
+    def _headers(
+        self, record: Record, error: Exception, failed: int
+    ) -> list[tuple[str, bytes | str]]:
         origin = {
             "taffrail-origin-topic": record.topic,
             "taffrail-origin-partition": str(record.partition),
             "taffrail-origin-offset": str(record.offset),
             "taffrail-origin-timestamp": str(record.timestamp_ms),
             "taffrail-origin-group": self._subscription.group,
-            "taffrail-attempts": str(self._policy.attempts),
+            "taffrail-attempts": str(failed),
             "taffrail-error": describe(error),
         }
         return [*(each for each in record.headers if each[0] not in origin), *origin.items()]
+
+
+def _place_of(records: Sequence[Record]) -> str:
+    place = "{}-{}@{}".format(*records[0][:3])
+    return f"{len(records)} records, beginning with {place}" if len(records) > 1 else place
 
 
 def _text_of(error: BaseException) -> str:

@@ -249,8 +249,10 @@ class Sender:
                 self._drops.add(batch.topic, batch.count, batch.error)
             if self._is_ending:  # `close` raises for what it cuts off, despite callbacks
                 batch.reported = 0
+                batch.seen.clear()
             if batch.reported < batch.count:
                 self.unseen[_MAX_UNSEEN_FAILURES - 1 :] = [batch]
+            if len(batch.seen) < batch.count:
                 for witness in self.live_witnesses():
                     witness.on_failed(batch)
         if batch.listeners:

@@ -127,6 +127,10 @@ class Subscription:
 
     def confirm(self, wanted: Commits) -> Steps[bool]:
         """Waits for commits. Returns False if a partition was lost before its commit was stored."""
+        with self._outputs.committing():
+            return (yield from self._await_stored(wanted))
+
+    def _await_stored(self, wanted: Commits) -> Steps[bool]:
         deadline = time.monotonic() + self.request_timeout
         while True:
             with self.lock:

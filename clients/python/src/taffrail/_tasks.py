@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tasks of a work queue, and the outcomes of their handlers. Pure."""
+"""Tasks of a work queue, and the outcomes of their handlers."""
 
+import threading
 from typing import NamedTuple, TypedDict
 
-from taffrail._policy import RetryLater, find
+from taffrail._policy import Reject, RetryLater, find
 from taffrail._records import Record
 from taffrail._retries import describe
 from taffrail.v1 import queue_service_pb2 as wire
@@ -11,15 +12,22 @@ from taffrail.v1 import queue_service_pb2 as wire
 _MAX_DELAY_MS = 365 * 86_400_000
 
 
-class Task(NamedTuple):
-    """One attempt at a record. `attempt` counts from 1."""
-
+class _Fields(NamedTuple):
     record: Record
     attempt: int
 
 
-class Reject(Exception):
-    """Raised by the handler of a task that can never succeed. It becomes a dead letter at once."""
+class Task(_Fields):
+    """One attempt at a record. `attempt` counts from 1."""
+
+    @property
+    def lost(self) -> threading.Event:
+        """Set when the queue has taken the task away, as after its timeout. Raise an error then."""
+        event: threading.Event = vars(self).setdefault("lost", threading.Event())
+        return event
+
+    def __getstate__(self) -> None:
+        """Leaves out the event, so that a task can be passed to another process."""
 
 
 class QueueOptions(TypedDict, total=False):

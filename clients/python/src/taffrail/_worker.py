@@ -6,24 +6,28 @@ import collections
 import contextlib
 import contextvars
 import functools
+import threading
 import time
 from collections.abc import Callable, Iterator
 from concurrent import futures
 from typing import Protocol
 
 from taffrail import _checks
-from taffrail._calls import SLICE_SECONDS, Call, Work, check_function, perform, perform_async
+from taffrail._calls import Call, check_function, perform, perform_async
 from taffrail._connection import Connection
 from taffrail._outage import LOG
 from taffrail._outputs import Outputs
-from taffrail._policy import RetryLater, WrongDelay, find
+from taffrail._places import Place, Places
+from taffrail._policy import NotRaised, RetryLater, find
+from taffrail._retries import attempt
 from taffrail._task_stream import TICK_SECONDS, Settler, TaskStream
-from taffrail._tasks import Reject, Task, failed, task_of
+from taffrail._tasks import Task, failed
 from taffrail._waiting import Signal, Steps, in_thread, result_of, run, run_async, start_thread
 from taffrail.v1 import queue_service_pb2 as wire
 
 _MAX_CONCURRENCY = 1_000
 _LOG_SECONDS = 5
+_OPEN_SECONDS = 5
 
 # Worker whose `work` or handler runs the present code.
 current: contextvars.ContextVar["Worker | None"] = contextvars.ContextVar("worker", default=None)
@@ -36,7 +40,7 @@ class Flag(Protocol):
 
 
 class Worker:
-    """One call of `work`. It has no lock, so `stop` is safe in a signal handler."""
+    """One call of `work`. Its lock is reentrant, so `stop` is safe in a signal handler."""
 
     def __init__(
         self,
@@ -62,7 +66,10 @@ class Worker:
         self._stream = TaskStream(connection, self._queue, concurrency)
         self._settler = Settler(connection, outputs, self._queue)
         self._waiting: collections.deque[wire.Task] = collections.deque()
+        self._places = Places()
+        self._lock = threading.RLock()  # nothing waits or logs under it
         self._changed = Signal()
+        self._is_opening = False  # the broker may deal tasks, but `stop` lacks a token
         self._resume = ""
         self._stopping = False
         self._error: BaseException | None = None
@@ -98,7 +105,10 @@ class Worker:
     @contextlib.contextmanager
     def _running(self) -> Iterator[futures.Future[None]]:
         token = current.set(self)
-        start_thread("tasks", self._read)
+        self._heed_flag()
+        if not self._stopping:
+            self._is_opening = True
+            start_thread("tasks", self._read)
         start_thread("watch", self._watch)
         try:
             yield in_thread(lambda: self._settler.run(self._fail))
@@ -118,102 +128,148 @@ class Worker:
         self, runs: list[futures.Future[None]], settled: futures.Future[None]
     ) -> Steps[None]:
         yield from self._await(runs)
-        self._settler.finish()
+        deadline = time.monotonic() + _OPEN_SECONDS
+        while (wait := self._changed.wait()) and self._is_opening and time.monotonic() < deadline:
+            yield wait
+        with self._lock:
+            self._settler.finish()
         yield from result_of(settled)
 
     # Handlers
 
     def _serve(self) -> None:
-        begun: list[wire.Task] = []
-        try:
-            perform(self._work(begun))
-        except BaseException as error:
-            self._abort(begun, error)
+        while place := run(self._next()):
+            error: BaseException | None = None
+            call = Call(self._handler, place.task)
+            try:
+                perform(attempt(call))
+            except BaseException as raised:
+                error = raised
+            self._end(place, call, error)
 
     async def _serve_async(self) -> None:
-        begun: list[wire.Task] = []
         try:
-            await perform_async(self._work(begun), SLICE_SECONDS / self._concurrency)
+            await self._serve_in_tasks()
         except BaseException as error:
-            self._abort(begun, error)
+            self._fail(error)
 
-    def _work(self, begun: list[wire.Task]) -> Work[None]:
-        """Does one task after the other. `begun` has the one that lacks its outcome."""
+    async def _serve_in_tasks(self) -> None:
+        loop, own = asyncio.get_running_loop(), asyncio.current_task()
+        assert own
+        while place := await run_async(self._next()):
+            call = Call(self._handler, place.task)
+            handler = asyncio.create_task(_attempt_async(call))  # so that it is cancelled alone
+            place.cancel = functools.partial(loop.call_soon_threadsafe, handler.cancel)
+            if place.is_lost:
+                handler.cancel()
+            try:
+                error = await handler
+            except asyncio.CancelledError as raised:
+                error = raised if handler.cancelled() else handler.result()
+            if isinstance(error, asyncio.CancelledError) and not own.cancelling():
+                call.error = RuntimeError("the handler was cancelled")
+                call.error.__cause__, error = error, None
+            self._end(place, call, error)
+
+    def _next(self) -> Steps[Place | None]:
+        """Waits for a task. Returns None once the worker stops."""
         while True:
             wait = self._changed.wait()
-            if self._flag and self._flag.is_set():
-                self.stop()
-            if self._stopping:
-                return
-            try:
-                begun.append(self._waiting.popleft())
-            except IndexError:
-                yield wait
-                continue
-            yield (call := Call(self._handler, task_of(begun[0])))
-            if wrong := find(WrongDelay, call.error):
-                raise wrong
-            if call.result is Reject or isinstance(call.result, Reject):
-                raise TypeError("a handler has returned Reject. Raise it instead")
-            task = begun.pop()
-            if call.error is None:
-                self._settler.add(wire.SettleRequest(done=[task.id]))
-            else:
-                self._settler.add(failed(task.id, call.error))
-                self._log(task, call.error)
+            self._heed_flag()
+            with self._lock, contextlib.suppress(IndexError):
+                return None if self._stopping else self._places.begin(self._waiting.popleft())
+            yield wait
 
-    def _abort(self, begun: list[wire.Task], error: BaseException) -> None:
+    def _end(self, place: Place, call: Call, raised: BaseException | None) -> None:
+        """Reports an outcome. `raised` is an interruption, or a wrong use of the client."""
+        with self._lock:
+            self._places.end(place)
+        if isinstance(raised, NotRaised):
+            call.error, raised = raised, None
+        if raised is not None:
+            self._abort(place, raised)
+        elif call.error is None:
+            self._settler.add(wire.SettleRequest(done=[place.id]))
+        else:
+            self._settler.add(failed(place.id, call.error))
+            self._log(place, call.error)
+
+    def _abort(self, place: Place, error: BaseException) -> None:
         """Ends the worker. The attempt counts unless the record is surely not at fault."""
         self._fail(error)
-        for task in begun:
-            if isinstance(error, KeyboardInterrupt | asyncio.CancelledError | TypeError):
-                self._settler.add(wire.SettleRequest(release=[task.id]))
-            else:
-                self._settler.add(failed(task.id, RuntimeError(f"the worker ended: {error!r}")))
+        if isinstance(error, KeyboardInterrupt | asyncio.CancelledError):
+            self._settler.add(wire.SettleRequest(release=[place.id]))
+        else:
+            self._settler.add(failed(place.id, RuntimeError(f"the worker ended: {error!r}")))
 
-    def _log(self, task: wire.Task, error: Exception) -> None:
+    def _log(self, place: Place, error: Exception) -> None:
         if find(RetryLater, error):
             return
         self._failures += 1
         if time.monotonic() >= self._log_time:
             self._log_time = time.monotonic() + _LOG_SECONDS
-            place = f"{task.topic}-{task.partition}@{task.record.offset}"
             message = "queue %s: attempt %d for %s failed; failed attempts so far: %d"
-            LOG.warning(message, self._queue, task.attempt, place, self._failures, exc_info=error)
+            LOG.warning(
+                message, self._queue, place.task.attempt, place.name, self._failures, exc_info=error
+            )
 
     # The stream
 
     def _read(self) -> None:
         try:
-            self._stream.run(self._receive, self._release)
+            self._stream.run(self._receive, self._on_break)
         except BaseException as error:
+            self._is_opening = False
             self._fail(error)
 
     def _watch(self) -> None:
-
         while not self.ended.done():
-            if self._flag and self._flag.is_set():
-                self.stop()
+            self._heed_flag()
             self._stream.tick()
             time.sleep(TICK_SECONDS)
 
     def _receive(self, response: wire.WorkResponse) -> None:
-        self._resume = response.resume
-        if response.lost:
-            self._release()
-        self._waiting.extend(response.tasks)
+        with self._lock:
+            is_stop_due = self._stopping and not self._resume
+            self._resume, self._is_opening = response.resume, False
+            if is_stop_due:
+                self._settler.add(wire.SettleRequest(stop=self._resume))
+            if response.lost:
+                self._release()
+            lost = self._places.lose(response)
+            self._waiting.extend(response.tasks)
+            if self._stopping:
+                self._release()
+        if response.tasks or is_stop_due:
+            self._changed.notify()
+        for place in lost:
+            LOG.warning(
+                "queue %s: attempt %d for %s is lost, as after the queue's timeout. "
+                "Its handler is told to end, and keeps its place until then",
+                self._queue,
+                place.task.attempt,
+                place.name,
+            )
+            place.task.lost.set()
+            place.cancel()
+
+    def _on_break(self) -> None:
+        self._release()
         if self._stopping:
-            self._release()
-        elif response.tasks:
+            self._is_opening = False
             self._changed.notify()
 
     def _release(self) -> None:
         """Returns the tasks that no handler has begun."""
-        with contextlib.suppress(IndexError):
+        with self._lock, contextlib.suppress(IndexError):
             while True:
                 self._settler.add(wire.SettleRequest(release=[self._waiting.popleft().id]))
 
     # The end
+
+    def _heed_flag(self) -> None:
+        if self._flag and self._flag.is_set():
+            self.stop()
 
     def _fail(self, error: BaseException) -> None:
         self._error = self._error or error
@@ -221,8 +277,18 @@ class Worker:
 
     def stop(self) -> None:
         """Lets no further task begin."""
-        if self._resume and not self._stopping:
-            self._settler.add(wire.SettleRequest(stop=self._resume))
-        self._stopping = True
-        self._release()
+        with self._lock:
+            if self._resume and not self._stopping:
+                self._settler.add(wire.SettleRequest(stop=self._resume))
+            self._stopping = True
+            self._release()
         self._changed.notify()
+
+
+async def _attempt_async(call: Call) -> BaseException | None:
+    """Returns what was raised, because SystemExit in a task would end the event loop at once."""
+    try:
+        await perform_async(attempt(call))
+    except BaseException as error:
+        return error
+    return None

@@ -2,8 +2,10 @@
 package io.taffrail.client;
 
 /**
- * Statement of a {@link Task.Handler} that no attempt can succeed. The record becomes a dead letter
- * at once. It also counts as the cause of another exception.
+ * Statement of a handler that no attempt can succeed. The record gets no further one: a queue makes
+ * it a dead letter, and a {@link Processor} follows its {@link OnFailure}. With {@link
+ * OnFailure#RETRY}, the processor ends with an error. It also counts as the cause of another
+ * exception.
  */
 public final class RejectException extends RuntimeException {
     private static final long serialVersionUID = 1;

@@ -306,6 +306,36 @@ class ProcessorTest {
     }
 
     @Test
+    void aRejectedRecordGetsNoFurtherAttempt() throws InterruptedException {
+        store(0, 2);
+        Processor skipping = processor(QUICKLY.withOnFailure(OnFailure.SKIP));
+        skipping.process(
+                1,
+                record -> {
+                    events.add("at " + record.offset());
+                    if (record.offset() == 0) {
+                        throw new RejectException("never");
+                    }
+                    skipping.stop();
+                });
+
+        assertThat(events).startsWith("at 0", "at 1");
+    }
+
+    @Test
+    void aRejectionAsksForADeadLetterTopic() {
+        store(0, 1);
+        Processor.Handler rejecting =
+                record -> {
+                    throw new RejectException("never");
+                };
+
+        assertThatThrownBy(() -> processor(QUICKLY).process(1, rejecting))
+                .hasMessageContaining("no dead-letter topic");
+        assertThat(groups.committed("t", 0)).isZero();
+    }
+
+    @Test
     void closeCommitsTheRecordsBeforeAHandlerThatItLeavesBehind() {
         store(1, 6);
         var unused =

@@ -39,7 +39,15 @@ public final class Outputs {
      * @param isSeen returns whether the application has asked for its result
      */
     public record Failed(
-            String topic, TaffrailException why, long sentAt, BooleanSupplier isSeen) {}
+            String topic,
+            TaffrailException why,
+            long sentAt,
+            HandlerCall sender,
+            BooleanSupplier isSeen) {
+        private boolean isHarmless() {
+            return sender.hasFailed() || isSeen.getAsBoolean();
+        }
+    }
 
     private final Set<Source> sources = ConcurrentHashMap.newKeySet();
     private final Set<Watch> watches = Collections.newSetFromMap(new WeakHashMap<>());
@@ -65,7 +73,7 @@ public final class Outputs {
     }
 
     public synchronized void failed(Failed record) {
-        if (!record.isSeen().getAsBoolean()) {
+        if (!record.isHarmless()) {
             watches.forEach(each -> each.add(record));
         }
     }
@@ -84,16 +92,19 @@ public final class Outputs {
         private Optional<TaffrailException> loss = Optional.empty();
 
         private synchronized void add(Failed record) {
-            while (!failures.isEmpty() && failures.element().isSeen().getAsBoolean()) {
+            while (!failures.isEmpty() && failures.element().isHarmless()) {
                 failures.remove();
             }
             if (failures.size() < MAX_FAILURES) {
                 failures.add(record);
+            } else if (loss.isEmpty() && !failures.getLast().sender().equals(record.sender())) {
+                loss = Optional.of(lossOf(record)); // no kept failure can stand for this one
             }
         }
 
         /** Notes that the application has finished an input. */
         public synchronized void mark() {
+            HandlerCall.current().finishInput();
             marked = MARKS.incrementAndGet();
         }
 
@@ -110,11 +121,14 @@ public final class Outputs {
         }
 
         private synchronized Optional<TaffrailException> review() {
-            failures.removeIf(each -> each.isSeen().getAsBoolean());
+            failures.removeIf(each -> each.isHarmless());
             if (loss.isEmpty()) {
                 loss =
                         failures.stream()
-                                .filter(each -> each.sentAt() < marked)
+                                .filter(
+                                        each ->
+                                                each.sentAt() < marked
+                                                        && each.sender().hasFinishedInput())
                                 .findFirst()
                                 .map(Outputs::lossOf);
             }

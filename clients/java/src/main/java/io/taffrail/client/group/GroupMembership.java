@@ -14,7 +14,6 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.HealthLog;
-import io.taffrail.client.connection.Outputs;
 import io.taffrail.client.connection.RetryDelays;
 import io.taffrail.client.connection.StreamCall;
 import io.taffrail.client.connection.Traffic;
@@ -86,7 +85,7 @@ final class GroupMembership {
     private final Membership terms;
     private final boolean announcesRevocations;
     private final Runnable onChange;
-    private final Outputs.Watch outputs;
+    private final MemberOutputs outputs;
     private final MemberState state = new MemberState();
     private final RetryDelays backoff = new RetryDelays();
     private final Set<TopicPartition> announced = new HashSet<>();
@@ -121,7 +120,6 @@ final class GroupMembership {
     private int sessionTimeoutMs;
     private long heardMs;
     private TaffrailException failure; // for the next poll; null if there is none
-    private TaffrailException lostOutput; // null if there is none
     private TaffrailException lastAttempt; // null after a success
 
     /**
@@ -141,7 +139,8 @@ final class GroupMembership {
         this.terms = terms;
         this.announcesRevocations = announcesRevocations;
         this.onChange = onChange;
-        this.outputs = connection.outputs().newWatch();
+        this.outputs =
+                new MemberOutputs(connection.outputs().newWatch(), terms.getGroupId(), onChange);
         this.memberId = terms.getMemberId();
     }
 
@@ -342,8 +341,8 @@ final class GroupMembership {
 
     /** Throws the reason why the member cannot join, if the application must act. */
     synchronized void throwFailure() {
-        if (lostOutput != null) {
-            throw lostOutput;
+        if (outputs.loss().isPresent()) {
+            throw outputs.loss().orElseThrow();
         }
         if (failure != null) {
             TaffrailException thrown = failure;
@@ -575,16 +574,7 @@ final class GroupMembership {
      * Completes when the processed positions may be stored. Fails if an output has failed unseen.
      */
     CompletableFuture<Void> afterOutputs() {
-        return outputs.settled().thenAccept(loss -> loss.ifPresent(this::onLostOutput));
-    }
-
-    private synchronized void onLostOutput(TaffrailException why) {
-        if (lostOutput == null) {
-            HealthLog.LOG.warn("group {}: {}", terms.getGroupId(), why.getMessage());
-            lostOutput = why;
-            onChange.run();
-        }
-        throw why;
+        return outputs.stored();
     }
 
     synchronized List<GrantedPosition> uncommitted() {

@@ -3,6 +3,7 @@ package io.taffrail.client.process;
 
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.Processor;
+import io.taffrail.client.connection.HandlerCall;
 import io.taffrail.client.connection.LogLimit;
 import java.time.Duration;
 import java.util.List;
@@ -45,8 +46,15 @@ final class Attempts implements AutoCloseable {
 
     private Outcome call(List<ConsumerRecord> records, long failures) throws InterruptedException {
         SavedBytes saved = new SavedBytes(records);
-        try {
+        try (HandlerCall call = HandlerCall.begin()) {
             handler.handle(records);
+            call.finishInput();
+        } catch (StackOverflowError e) { // as from a deeply nested record
+            if (policy.retry().deadLetterTopic().isEmpty()) {
+                throw e;
+            }
+            saved.restore();
+            return failed(records, failures + 1, new ExecutionException(e));
         } catch (InterruptedException e) {
             throw e;
         } catch (Exception e) {
@@ -58,7 +66,7 @@ final class Attempts implements AutoCloseable {
             }
             saved.restore();
             Optional<Duration> later = policy.postponement(e);
-            return later.isPresent()
+            return later.isPresent() && !FailurePolicy.isRejection(e)
                     ? new Outcome.Again(later.get(), failures, false)
                     : failed(records, failures + 1, e);
         }
@@ -89,19 +97,19 @@ final class Attempts implements AutoCloseable {
         counters.lastError = error.toString();
         long count = limit.add(1, System.nanoTime());
         if (count > 0) {
-            String what =
-                    records.size() == 1
-                            ? records.get(0).toString()
-                            : records.size() + " records from " + records.get(0);
             LOG.warn(
                     "attempt {} failed for {} (failed attempts since the last message: {})",
                     failures,
-                    what,
+                    nameOf(records),
                     count,
                     error);
         }
-        return switch (policy.after(failures)) {
-            case RETRY -> new Outcome.Again(policy.backoffAfter(failures), failures, false);
+        boolean isRejected = FailurePolicy.isRejection(error);
+        return switch (isRejected ? policy.choice() : policy.after(failures)) {
+            case RETRY ->
+                    isRejected
+                            ? lacksDeadLetterTopic(records, error)
+                            : new Outcome.Again(policy.backoffAfter(failures), failures, false);
             case STOP -> new Outcome.Fatal(error);
             case SKIP, DEAD_LETTER ->
                     records.size() > 1
@@ -110,10 +118,24 @@ final class Attempts implements AutoCloseable {
         };
     }
 
+    private static Outcome lacksDeadLetterTopic(List<ConsumerRecord> records, Exception rejection) {
+        return new Outcome.Fatal(
+                new IllegalStateException(
+                        "the handler has rejected %s, but there is no dead-letter topic: set one, or OnFailure.SKIP"
+                                .formatted(nameOf(records)),
+                        rejection));
+    }
+
+    private static String nameOf(List<ConsumerRecord> records) {
+        return records.size() == 1
+                ? records.get(0).toString()
+                : records.size() + " records from " + records.get(0);
+    }
+
     private Outcome setAside(ConsumerRecord record, long failures, Exception error)
             throws InterruptedException {
         Optional<String> topic = policy.retry().deadLetterTopic();
-        if (topic.isPresent() && !deadLetters.store(record, error)) {
+        if (topic.isPresent() && !deadLetters.store(record, failures, error)) {
             return new Outcome.Again(Duration.ZERO, failures, false);
         }
         (topic.isPresent() ? counters.deadLetters : counters.skipped).increment();

@@ -53,13 +53,14 @@ final class DeadLetterTopic implements AutoCloseable {
     }
 
     /** Returns true once the letter is stored, or false if the processor has stopped first. */
-    boolean store(ConsumerRecord record, Exception error) throws InterruptedException {
+    boolean store(ConsumerRecord record, long failures, Exception error)
+            throws InterruptedException {
         ProducerRecord letter =
                 DeadLetter.of(
                         policy.retry().deadLetterTopic().orElseThrow(),
                         record,
                         groupId,
-                        policy.retry().attempts(),
+                        (int) Math.min(failures, policy.retry().attempts()),
                         error);
         try {
             return send(letter);

@@ -3,6 +3,7 @@ package io.taffrail.client.process;
 
 import com.google.common.primitives.Ints;
 import io.taffrail.client.OnFailure;
+import io.taffrail.client.RejectException;
 import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.RetrySettings;
 import io.taffrail.model.Backoff;
@@ -58,6 +59,10 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outli
             return retry.backoff();
         }
         return new Backoff(retry.backoff(), LONGEST_DOUBLED).after(Ints.saturatedCast(failures));
+    }
+
+    public static boolean isRejection(Throwable thrown) {
+        return causes(thrown).anyMatch(RejectException.class::isInstance);
     }
 
     /** Returns an exception and its causes. */

@@ -3,6 +3,7 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.HandlerCall;
 import io.taffrail.client.connection.Outputs;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,7 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
     private final ProducerTurn turn;
     private final OptionalLong deferredNanos;
     private final long sentAt = Outputs.now();
+    private final HandlerCall sender = HandlerCall.current();
     private int ownStages;
     private volatile boolean asked;
 
@@ -87,7 +89,7 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
     /** Describes a failure. Call it before the completion, which removes the dependent stages. */
     synchronized Outputs.Failed failure(String topic, TaffrailException why) {
         boolean hasStages = getNumberOfDependents() > ownStages;
-        return new Outputs.Failed(topic, why, sentAt, () -> hasStages || isAsked());
+        return new Outputs.Failed(topic, why, sentAt, sender, () -> hasStages || isAsked());
     }
 
     private synchronized boolean isAsked() {

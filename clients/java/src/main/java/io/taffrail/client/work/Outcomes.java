@@ -5,7 +5,6 @@ import io.taffrail.api.BoundedText;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.TaskRejection;
 import io.taffrail.api.v1.TaskRetry;
-import io.taffrail.client.RejectException;
 import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.process.FailurePolicy;
 import java.time.Duration;
@@ -34,7 +33,7 @@ final class Outcomes {
                         .map(RetryLaterException.class::cast)
                         .findFirst();
         String error = BoundedText.cut(FailurePolicy.describe(thrown), MAX_ERROR_BYTES);
-        if (FailurePolicy.causes(thrown).anyMatch(RejectException.class::isInstance)) {
+        if (FailurePolicy.isRejection(thrown)) {
             return SettleRequest.newBuilder()
                     .addReject(TaskRejection.newBuilder().setId(id).setError(error))
                     .build();

@@ -11,8 +11,10 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.Task;
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HandlerCall;
 import io.taffrail.client.connection.LogLimit;
 import io.taffrail.client.connection.Waits;
+import io.taffrail.client.work.Places.Place;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -20,6 +22,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -30,6 +33,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Worker implements TaskStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
+    private static final long OPEN_SECONDS = 5;
 
     private final String queue;
     private final Task.Handler handler;
@@ -41,6 +45,11 @@ public final class Worker implements TaskStream.Listener {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final LogLimit failureLog = new LogLimit();
     private final Deque<io.taffrail.api.v1.Task> waiting = new ArrayDeque<>();
+    private final Places places = new Places();
+
+    /** Incomplete while the broker may deal tasks, but {@link #stop} lacks a token. */
+    private final CompletableFuture<Void> opened = new CompletableFuture<>();
+
     private String resume = "";
     private int running;
     private boolean isStopAsked;
@@ -63,6 +72,9 @@ public final class Worker implements TaskStream.Listener {
     public void run() throws InterruptedException {
         threads.add(Thread.currentThread());
         try {
+            if (Thread.interrupted()) {
+                throw new InterruptedException();
+            }
             stream.start();
             if (concurrency == 1) {
                 serve();
@@ -70,6 +82,7 @@ public final class Worker implements TaskStream.Listener {
                 startThreads();
             }
             awaitHandlers();
+            opened.completeOnTimeout(null, OPEN_SECONDS, TimeUnit.SECONDS).join();
             Waits.await(connection.track(settler.finish().copy()));
         } finally {
             stream.close();
@@ -128,9 +141,9 @@ public final class Worker implements TaskStream.Listener {
 
     private void serve() {
         try {
-            for (var task = next(); task.isPresent(); task = next()) {
+            for (var place = next(); place.isPresent(); place = next()) {
                 try {
-                    settler.add(attempt(task.get()));
+                    settler.add(attempt(place.get()));
                 } finally {
                     onFinished();
                 }
@@ -140,15 +153,15 @@ public final class Worker implements TaskStream.Listener {
         }
     }
 
-    private synchronized Optional<io.taffrail.api.v1.Task> next() throws InterruptedException {
+    private synchronized Optional<Place> next() throws InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        while (!stopping && waiting.isEmpty()) {
+        while (!stopping && (isStopAsked || waiting.isEmpty())) {
             wait();
         }
         running += stopping ? 0 : 1;
-        return stopping ? Optional.empty() : Optional.of(waiting.remove());
+        return stopping ? Optional.empty() : Optional.of(places.begin(waiting.remove()));
     }
 
     private synchronized void onFinished() {
@@ -157,32 +170,59 @@ public final class Worker implements TaskStream.Listener {
         }
     }
 
-    private SettleRequest attempt(io.taffrail.api.v1.Task task) {
-        ConsumerRecord record = toModel(task);
-        try {
-            handler.handle(new Task(record, task.getAttempt()));
-            return Outcomes.done(task.getId());
-        } catch (InterruptedException e) {
-            fail(e);
-            return Outcomes.released(task.getId());
-        } catch (Exception e) {
-            if (Thread.currentThread().isInterrupted()) {
-                return Outcomes.released(task.getId());
-            } // the record is not at fault
-            SettleRequest outcome = Outcomes.failed(task.getId(), e);
-            if (!Outcomes.isPostponed(outcome)) {
-                logFailure(record, task.getAttempt(), e);
-            }
-            return outcome;
-        } catch (Throwable e) {
-            // the attempt counts, so that this record cannot end all workers forever
+    private SettleRequest attempt(Place place) {
+        Task task = new Task(toModel(place.task), place.task.getAttempt());
+        String id = place.task.getId();
+        Optional<Throwable> thrown = call(task);
+        boolean interruptStops = free(place);
+        boolean isInterrupted = Thread.interrupted();
+        Optional<Throwable> interrupt = thrown.filter(InterruptedException.class::isInstance);
+        if (thrown.isPresent() && isFatal(thrown.get())) {
+            // The attempt counts, so that this record cannot end all workers forever.
+            fail(thrown.get());
+            return Outcomes.failed(id, thrown.get());
+        }
+        if (interruptStops && (isInterrupted || interrupt.isPresent())) {
+            fail(interrupt.orElseGet(InterruptedException::new));
+            return thrown.isEmpty() ? Outcomes.done(id) : Outcomes.released(id);
+        }
+        if (thrown.isEmpty()) {
+            return Outcomes.done(id);
+        }
+        SettleRequest outcome = Outcomes.failed(id, thrown.get());
+        if (!Outcomes.isPostponed(outcome)) {
+            logFailure(task.record(), task.attempt(), thrown.get());
+        }
+        return outcome;
+    }
 
-            fail(e);
-            return Outcomes.failed(task.getId(), e);
+    private Optional<Throwable> call(Task task) {
+        try (HandlerCall call = HandlerCall.begin()) {
+            handler.handle(task);
+            call.finishInput();
+            return Optional.empty();
+        } catch (Throwable e) {
+            return Optional.of(e);
         }
     }
 
-    private void logFailure(ConsumerRecord record, int attempt, Exception why) {
+    /**
+     * Frees a place. Returns whether an interrupt of its thread is the application's request to
+     * stop.
+     */
+    private synchronized boolean free(Place place) {
+        return !places.end(place) && (concurrency == 1 || stopping);
+    }
+
+    /**
+     * Returns false for a stack overflow, which a deeply nested record can cause in a healthy
+     * process.
+     */
+    private static boolean isFatal(Throwable thrown) {
+        return !(thrown instanceof Exception || thrown instanceof StackOverflowError);
+    }
+
+    private void logFailure(ConsumerRecord record, int attempt, Throwable why) {
         long count = failureLog.add(1, System.nanoTime());
         if (count > 0) {
             LOG.warn(
@@ -213,24 +253,43 @@ public final class Worker implements TaskStream.Listener {
 
     @Override
     public void onResponse(WorkResponse response) {
+        boolean isStopDue;
+        List<Place> lost;
         synchronized (this) {
+            isStopDue = isStopAsked && resume.isEmpty();
             resume = response.getResume();
+            lost = places.lose(response);
             waiting.addAll(response.getTasksList());
             if (!waiting.isEmpty()) {
                 notifyAll();
             }
         }
+        if (isStopDue) {
+            settler.add(SettleRequest.newBuilder().setStop(response.getResume()).build());
+        }
         boolean releasesAll = isStopping();
         release(task -> releasesAll || response.getLostList().contains(task.getId()));
+        opened.complete(null);
+        for (Place place : lost) {
+            LOG.warn(
+                    "queue {}: attempt {} for {} is lost, as after the queue's timeout. Its handler is interrupted, and keeps its place until it ends",
+                    queue,
+                    place.task.getAttempt(),
+                    place.name);
+        }
     }
 
     @Override
     public void onBreak() {
+        if (isStopping()) {
+            opened.complete(null);
+        }
         release(task -> true);
     }
 
     @Override
     public void onFailure(TaffrailException why) {
+        opened.complete(null);
         fail(why);
     }
 

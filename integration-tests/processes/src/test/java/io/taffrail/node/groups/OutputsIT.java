@@ -118,6 +118,25 @@ class OutputsIT {
     }
 
     @Test
+    void theOutputsOfAFailedAttemptStopNothing() throws InterruptedException {
+        Processor processor = client.newProcessor(name, List.of(name));
+        AtomicInteger calls = new AtomicInteger();
+        processor.process(
+                1,
+                record -> {
+                    if (calls.incrementAndGet() == 1) {
+                        var first = sendWrong();
+                        var second = sendWrong();
+                        producer.flush();
+                        CompletableFuture.allOf(first, second).join();
+                    }
+                    processor.stop();
+                });
+        assertThat(calls).hasValue(2);
+        assertThat(lag()).isZero();
+    }
+
+    @Test
     void aCallbackMayCommit() {
         try (GroupConsumer consumer = pollInput()) {
             var committed =

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"slices"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// A workPlace runs one task at a time. Its context lasts until a task is lost, so that work which a
+// handler leaves behind does not end with that handler.
+type workPlace struct {
+	ctx    context.Context
+	cancel context.CancelCauseFunc
+	task   *pb.Task // nil while it is free
+	isLost bool
+}
+
+// workPlaces are those of one worker, whose lock guards them.
+type workPlaces []workPlace
+
+type recordID struct {
+	TopicPartition
+	offset int64
+}
+
+func recordOf(task *pb.Task) recordID {
+	return recordID{TopicPartition{task.GetTopic(), task.GetPartition()}, task.GetRecord().GetOffset()}
+}
+
+// lose cancels and returns the newly lost tasks: those that are named, or whose record comes again.
+func (all workPlaces) lose(response *pb.WorkResponse) (lost []*pb.Task) {
+	again := map[recordID]bool{}
+	for _, task := range response.GetTasks() {
+		again[recordOf(task)] = true
+	}
+	for i := range all {
+		p := &all[i]
+		if p.task == nil || p.isLost {
+			continue
+		}
+		if slices.Contains(response.GetLost(), p.task.GetId()) || again[recordOf(p.task)] {
+			p.isLost, lost = true, append(lost, p.task)
+			p.cancel(ErrTaskLost)
+		}
+	}
+	return lost
+}

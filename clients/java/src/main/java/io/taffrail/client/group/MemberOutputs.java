@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.Outputs;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Wait of a member's commits and releases for the records that its client has sent before.
+ * Thread-safe.
+ */
+final class MemberOutputs {
+    private final Outputs.Watch watch;
+    private final String groupId;
+    private final Runnable onLoss;
+    private final AtomicReference<TaffrailException> loss = new AtomicReference<>();
+
+    MemberOutputs(Outputs.Watch watch, String groupId, Runnable onLoss) {
+        this.watch = watch;
+        this.groupId = groupId;
+        this.onLoss = onLoss;
+    }
+
+    /** Notes that the application has finished an input. */
+    void mark() {
+        watch.mark();
+    }
+
+    /**
+     * Completes when the processed positions may be stored. Fails if an output has failed unseen.
+     */
+    CompletableFuture<Void> stored() {
+        return watch.settled().thenAccept(found -> found.ifPresent(this::fail));
+    }
+
+    /** Returns why no further position may be stored. */
+    Optional<TaffrailException> loss() {
+        return Optional.ofNullable(loss.get());
+    }
+
+    private void fail(TaffrailException why) {
+        if (loss.compareAndSet(null, why)) {
+            HealthLog.LOG.warn("group {}: {}", groupId, why.getMessage());
+            onLoss.run();
+        }
+        throw why;
+    }
+}

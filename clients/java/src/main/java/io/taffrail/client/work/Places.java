@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.work;
+
+import io.taffrail.api.v1.Task;
+import io.taffrail.api.v1.WorkResponse;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/** Running tasks of a worker, whose monitor guards them. */
+final class Places {
+
+    /** Task whose handler has begun. */
+    static final class Place {
+        final Task task;
+        final String name;
+        private final Thread thread = Thread.currentThread();
+        private boolean isLost;
+        private boolean isInterrupted; // for its loss
+
+        private Place(Task task) {
+            this.task = task;
+            this.name = nameOf(task);
+        }
+    }
+
+    private final Set<Place> running = new HashSet<>();
+
+    /** Gives a task to the calling thread. */
+    Place begin(Task task) {
+        Place place = new Place(task);
+        running.add(place);
+        return place;
+    }
+
+    /** Frees a place, and returns whether {@link #lose} has interrupted its thread. */
+    boolean end(Place place) {
+        running.remove(place);
+        return place.isInterrupted;
+    }
+
+    /**
+     * Interrupts and returns the newly lost tasks: those that are named, or whose record comes
+     * again.
+     */
+    List<Place> lose(WorkResponse response) {
+        Set<String> again =
+                response.getTasksList().stream().map(Places::nameOf).collect(Collectors.toSet());
+        List<Place> found = new ArrayList<>();
+        for (Place place : running) {
+            if (!place.isLost
+                    && (response.getLostList().contains(place.task.getId())
+                            || again.contains(place.name))) {
+                place.isLost = true;
+                // A pending interrupt is the application's request to stop.
+                place.isInterrupted = !place.thread.isInterrupted();
+                place.thread.interrupt();
+                found.add(place);
+            }
+        }
+        return found;
+    }
+
+    private static String nameOf(Task task) {
+        return task.getTopic() + "-" + task.getPartition() + "@" + task.getRecord().getOffset();
+    }
+}

@@ -1,0 +1,43 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Handlers that run in a worker, and which of them have lost their tasks."""
+
+from collections.abc import Callable
+
+from taffrail._tasks import task_of
+from taffrail.v1 import queue_service_pb2 as wire
+
+
+class Place:
+    """Task whose handler has begun."""
+
+    def __init__(self, task: wire.Task) -> None:
+        self.id, self.name, self.task = task.id, _name_of(task), task_of(task)
+        self.is_lost = False
+        self.cancel: Callable[[], object] = lambda: None
+
+
+class Places:
+    """Running tasks of a worker, whose lock guards them."""
+
+    def __init__(self) -> None:
+        self._running: set[Place] = set()
+
+    def begin(self, task: wire.Task) -> Place:
+        self._running.add(place := Place(task))
+        return place
+
+    def end(self, place: Place) -> None:
+        self._running.discard(place)
+
+    def lose(self, response: wire.WorkResponse) -> list[Place]:
+        """Returns the newly lost tasks: those that are named, or whose record comes again."""
+        named, again = set(response.lost), set(map(_name_of, response.tasks))
+        found = [each for each in self._running if each.id in named or each.name in again]
+        new = [each for each in found if not each.is_lost]
+        for place in new:
+            place.is_lost = True
+        return new
+
+
+def _name_of(task: wire.Task) -> str:
+    return f"{task.topic}-{task.partition}@{task.record.offset}"
