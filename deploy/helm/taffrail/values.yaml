@@ -34,6 +34,10 @@ tier:
   s3:
     endpoint: "" # of a store that is compatible with S3, such as https://s3.example.com. Default: AWS
     region: ""
+    addressing: "" # path or virtual (the bucket is in the host name). Default: path with an endpoint
+    encryption: "" # AES256, aws:kms or aws:kms:dsse. Default: that of the bucket
+    kmsKey: "" # id, alias or ARN of the key for aws:kms
+    storageClass: "" # such as STANDARD_IA. Default: that of the bucket
     # Secret with the keys of the bucket, and the names of its two entries. Default: the role in serviceAccount.annotations.
     keys:
       secret: ""

@@ -3,8 +3,14 @@
 {{- $store := (.Values.tier).store | default "" -}}
 {{- $s3 := (.Values.tier).s3 | default dict -}}
 {{- $ca := include "taffrail.tierCaVolume" . -}}
-{{- if and (or $s3.endpoint $s3.region ($s3.keys).secret $ca) (not (hasPrefix "s3://" $store)) -}}
+{{- if and (or $s3.endpoint $s3.region $s3.addressing $s3.encryption $s3.kmsKey $s3.storageClass ($s3.keys).secret $ca) (not (hasPrefix "s3://" $store)) -}}
 {{- fail "tier.s3 needs a bucket: set tier.store to s3://BUCKET/PREFIX" -}}
+{{- end -}}
+{{- if and $s3.kmsKey (not (hasPrefix "aws:kms" ($s3.encryption | default ""))) -}}
+{{- fail "tier.s3.kmsKey needs tier.s3.encryption=aws:kms or aws:kms:dsse" -}}
+{{- end -}}
+{{- if has ($s3.storageClass | default "") (list "GLACIER" "DEEP_ARCHIVE") -}}
+{{- fail "tier.s3.storageClass must allow instant reads, as GLACIER_IR does" -}}
 {{- end -}}
 {{- with $store -}}
 tier.store: {{ . | quote }}
@@ -14,6 +20,18 @@ tier.s3.endpoint: {{ . | quote }}
 {{- end }}
 {{- with $s3.region }}
 tier.s3.region: {{ . | quote }}
+{{- end }}
+{{- with $s3.addressing }}
+tier.s3.addressing: {{ . | quote }}
+{{- end }}
+{{- with $s3.encryption }}
+tier.s3.encryption: {{ . | quote }}
+{{- end }}
+{{- with $s3.kmsKey }}
+tier.s3.kms.key: {{ . | quote }}
+{{- end }}
+{{- with $s3.storageClass }}
+tier.s3.storage.class: {{ . | quote }}
 {{- end }}
 {{- if $ca }}
 tier.s3.ca.file: /etc/taffrail-tier/ca.crt

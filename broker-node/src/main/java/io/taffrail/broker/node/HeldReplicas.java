@@ -31,7 +31,6 @@ import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.tier.store.DirectoryStore;
 import io.taffrail.tier.store.ObjectStore;
 import java.io.IOException;
 import java.util.Optional;
@@ -180,9 +179,7 @@ record HeldReplicas(
      */
     private static ObjectStore store(BrokerSetting setting) {
         ObjectStore store = setting.environment().stores().apply(setting.config().tier().store());
-        return store instanceof DirectoryStore directory
-                ? directory.sparing(setting.config().storage().reserveBytes())
-                : store;
+        return store.sparing(setting.config().storage().reserveBytes());
     }
 
     private static TierEnvironment tierEnvironment(

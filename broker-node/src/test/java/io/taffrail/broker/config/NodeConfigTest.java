@@ -24,6 +24,7 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
+import io.taffrail.tier.store.S3Options;
 import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.net.URI;
@@ -38,6 +39,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class NodeConfigTest {
     private static final long HEAP_BYTES = Runtime.getRuntime().maxMemory();
@@ -104,6 +107,10 @@ final class NodeConfigTest {
                     "tier.s3.endpoint=https://s3.example.com",
                     "tier.s3.region=north",
                     "tier.s3.ca.file=s",
+                    "tier.s3.addressing=virtual",
+                    "tier.s3.encryption=aws:kms",
+                    "tier.s3.kms.key=alias/logs",
+                    "tier.s3.storage.class=STANDARD_IA",
                     "tier.cache.bytes=5000000",
                     "tier.sweep.interval.ms=61000",
                     "api.max.connections=12",
@@ -258,7 +265,12 @@ final class NodeConfigTest {
                                                 "s3://logs/prod",
                                                 Optional.of(URI.create("https://s3.example.com")),
                                                 Optional.of("north"),
-                                                Optional.of(Path.of("s"))),
+                                                Optional.of(Path.of("s")),
+                                                new S3Options(
+                                                        S3Options.Addressing.VIRTUAL,
+                                                        Optional.of("aws:kms"),
+                                                        Optional.of("alias/logs"),
+                                                        Optional.of("STANDARD_IA"))),
                                         5_000_000,
                                         Duration.ofMillis(61_000)),
                                 new ReplicationConfig(
@@ -298,6 +310,20 @@ final class NodeConfigTest {
                 .singleElement()
                 .asString()
                 .endsWith("which is a directory: set it to s3://bucket/prefix");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "tier.s3.addressing=path, is a directory",
+        "tier.s3.encryption=AES256, is a directory",
+        "tier.store=s3://logs tier.s3.encryption=kms, aws:kms",
+        "tier.store=s3://logs tier.s3.kms.key=k, needs tier.s3.encryption",
+        "tier.store=s3://logs tier.s3.storage.class=GLACIER, archived",
+        "tier.store=s3://my.logs tier.s3.addressing=virtual, small letters",
+        "tier.store=s3://logs tier.s3.addressing=virtual tier.s3.endpoint=http://127.0.0.1, host name"
+    })
+    void refusesOptionsOfABucketThatCannotWork(String lines, String reason) {
+        assertThat(problems(lines.split(" ", -1))).singleElement().asString().contains(reason);
     }
 
     @Test

@@ -3,8 +3,9 @@ package io.taffrail.cli.tier;
 
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.tier.store.S3Options;
+import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.store.StoreSettings;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,11 +43,18 @@ final class StoreOptions {
                     "Trust the CAs in this PEM file for the store. Default: those of the Java runtime.")
     private Path caFile;
 
+    @Option(
+            names = "--addressing",
+            paramLabel = "STYLE",
+            description =
+                    "Put the bucket into the path of URLs (path) or into the host name (virtual). Default: auto, as for tier.s3.addressing.")
+    private S3Options.Addressing addressing;
+
     /** Returns a reader of the store. The caller closes it. */
-    StoreReader open() throws CommandFailedException {
+    StoreReader open() throws CommandFailedException, StoreException {
         StoreSettings settings = settings();
         if (!settings.isBucket()) {
-            requireDirectory();
+            requireDirectory(settings);
         }
         return new StoreReader(settings.open(new NioFileSystem()));
     }
@@ -57,20 +65,26 @@ final class StoreOptions {
                     location,
                     Optional.ofNullable(endpoint).map(StoreSettings::parseEndpoint),
                     Optional.ofNullable(region),
-                    Optional.ofNullable(caFile));
+                    Optional.ofNullable(caFile),
+                    addressing == null ? S3Options.DEFAULT : S3Options.addressed(addressing));
         } catch (IllegalArgumentException e) {
             throw new ParameterException(spec.commandLine(), e.getMessage());
         }
     }
 
     /** Refuses a missing directory, which the store would list as empty. */
-    private void requireDirectory() throws CommandFailedException {
+    private void requireDirectory(StoreSettings settings)
+            throws CommandFailedException, StoreException {
+        if (addressing != null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--addressing needs a location that begins with s3://");
+        }
         if (endpoint != null || region != null || caFile != null) {
             throw new ParameterException(
                     spec.commandLine(),
                     "--endpoint, --region and --ca-file need a location that begins with s3://");
         }
-        if (!Files.isDirectory(Path.of(location))) {
+        if (!settings.isExistingDirectory()) {
             throw new CommandFailedException(location + ": there is no such directory");
         }
     }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kubernetes.client.openapi.models.V1PodSpec;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
 import io.taffrail.broker.config.ConfigException;
+import io.taffrail.tier.store.S3Options;
 import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.net.URI;
@@ -44,6 +45,8 @@ final class TierChartTest {
                         Helm.template(
                                 BUCKET,
                                 "--set=tier.s3.endpoint=https://s3.example.com,tier.s3.region=north",
+                                "--set=tier.s3.addressing=virtual,tier.s3.storageClass=STANDARD_IA",
+                                "--set=tier.s3.encryption=aws:kms,tier.s3.kmsKey=alias/logs",
                                 "--set=tier.s3.keys.secret=bucket,tier.s3.keys.idKey=user",
                                 "--set=tier.s3.caBundle.configMap=cas,tier.s3.caBundle.key=all.pem"));
 
@@ -53,7 +56,12 @@ final class TierChartTest {
                                 "s3://logs/prod",
                                 Optional.of(URI.create("https://s3.example.com")),
                                 Optional.of("north"),
-                                Optional.of(Path.of("/etc/taffrail-tier/ca.crt"))));
+                                Optional.of(Path.of("/etc/taffrail-tier/ca.crt")),
+                                new S3Options(
+                                        S3Options.Addressing.VIRTUAL,
+                                        Optional.of("aws:kms"),
+                                        Optional.of("alias/logs"),
+                                        Optional.of("STANDARD_IA"))));
         assertThat(pod(manifest).getContainers().get(0).getEnv())
                 .filteredOn(variable -> variable.getName().startsWith("AWS_"))
                 .extracting(
@@ -98,6 +106,7 @@ final class TierChartTest {
                 "tier.s3.region=north | tier.s3 needs a bucket",
                 "tier.store=/mnt/tier,tier.s3.keys.secret=bucket | tier.s3 needs a bucket",
                 "tier.store=logs/prod | store",
+                "tier.store=s3://logs,tier.s3.kmsKey=k | needs tier.s3.encryption",
                 "tier.store=s3://logs,tier.s3.endpoint=https://id:key@host | endpoint",
                 "tier.store=s3://logs,tier.s3.caBundle.secret=a,tier.s3.caBundle.configMap=b | choose one"
             })

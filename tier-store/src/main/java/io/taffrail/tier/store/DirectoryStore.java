@@ -27,7 +27,7 @@ import java.util.regex.Pattern;
 
 /**
  * Store with one file for each object. Thread-safe, and several processes may share the directory.
- * A call hangs if the file system does.
+ * A call hangs if the file system does, so {@link StoreSettings#open} adds deadlines.
  *
  * <p>A put writes a file in {@value #UNFINISHED}, forces it, renames it and syncs its folders. A
  * crash before the rename leaves that file, which a later put deletes. A crash after it leaves the
@@ -50,6 +50,11 @@ public final class DirectoryStore implements ObjectStore {
     private static final int PAGE_OBJECTS = 10_000;
 
     private static final int RENAME_ATTEMPTS = 100;
+
+    /**
+     * Lowest rate of an fsync that does not count as hung. NFS may send the whole file only then.
+     */
+    private static final int MIN_FORCED_BYTES_PER_SECOND = 256 << 10;
 
     /** Size up to which an object may use the reserve, because retention needs a new manifest. */
     private static final int SMALL_BYTES = 1 << 20;
@@ -77,7 +82,7 @@ public final class DirectoryStore implements ObjectStore {
         nextCleaningNanos = clock.nanoTime();
     }
 
-    /** Returns a store in the same directory that leaves so many bytes of its disk free. */
+    @Override
     public DirectoryStore sparing(long bytes) {
         return new DirectoryStore(files, root, clock, bytes);
     }
@@ -94,6 +99,7 @@ public final class DirectoryStore implements ObjectStore {
             rename(unfinished, target);
             // Sync all folders, because another process may have created one and not synced it yet.
             for (Path path = target; !path.equals(root); path = path.getParent()) {
+                RequestThreads.noteProgress();
                 files.syncDirectory(path.getParent());
             }
         } catch (IOException e) {
@@ -128,6 +134,7 @@ public final class DirectoryStore implements ObjectStore {
         }
         nextCleaningNanos = clock.nanoTime() + STALE_AGE.toNanos();
         for (Path file : entries(root.resolve(UNFINISHED))) {
+            RequestThreads.noteProgress();
             Matcher name = UNFINISHED_NAME.matcher(file.getFileName().toString());
             if (name.matches()
                     && clock.wallMs() - Long.parseLong(name.group(1)) >= STALE_AGE.toMillis()) {
@@ -153,6 +160,7 @@ public final class DirectoryStore implements ObjectStore {
                 if (content.bytes() > SMALL_BYTES) {
                     requireRoom(content.bytes() - position);
                 }
+                RequestThreads.noteProgress();
                 int bytes = source.read(step);
                 digest.update(step, 0, bytes);
                 file.write(position, ByteBuffer.wrap(step, 0, bytes));
@@ -162,7 +170,9 @@ public final class DirectoryStore implements ObjectStore {
                 throw new StoreException(
                         Kind.DAMAGED, "the content for " + target + " does not match its MD5");
             }
+            RequestThreads.allow(Duration.ofSeconds(content.bytes() / MIN_FORCED_BYTES_PER_SECOND));
             file.force();
+            RequestThreads.noteProgress();
         }
     }
 
@@ -245,6 +255,7 @@ public final class DirectoryStore implements ObjectStore {
             throws IOException {
         ByteBuffer result = ByteBuffer.allocate(bytes);
         for (int done = 0; done < bytes; ) {
+            RequestThreads.noteProgress();
             int step = Math.min(STEP_BYTES, bytes - done);
             int found = file.read(position + done, result.slice(done, step));
             if (found < step) {
@@ -278,6 +289,7 @@ public final class DirectoryStore implements ObjectStore {
             if (page.size() == limit) {
                 return;
             }
+            RequestThreads.noteProgress();
             boolean isAfter = child.compareTo(afterKey) > 0;
             if (child.endsWith("/")) {
                 if (isAfter || afterKey.startsWith(child)) {
@@ -297,6 +309,7 @@ public final class DirectoryStore implements ObjectStore {
     private List<String> children(String folder) throws IOException {
         List<String> children = new ArrayList<>();
         for (Path entry : entries(root.resolve(folder))) {
+            RequestThreads.noteProgress();
             String name = entry.getFileName().toString();
             if (ObjectKeys.isKey(name)) {
                 children.add(folder + name + (files.isDirectory(entry) ? "/" : ""));

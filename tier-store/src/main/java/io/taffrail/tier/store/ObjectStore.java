@@ -54,6 +54,18 @@ public interface ObjectStore extends AutoCloseable {
     /** Returns the location for messages, such as {@code s3://logs/prod}. It has no secret. */
     String location();
 
+    default boolean isBucket() {
+        return StoreSettings.isUrl(location());
+    }
+
+    /**
+     * Returns a store to use instead of this one, which leaves so many bytes free if it is on a
+     * disk.
+     */
+    default ObjectStore sparing(long bytes) {
+        return this;
+    }
+
     @Override
     void close();
 }

@@ -28,13 +28,19 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 final class S3Connector implements AutoCloseable {
     private final StoreSettings settings;
     private final Supplier<AwsCredentialsProvider> keySource;
+    private final Proxies proxies;
     private final Duration patience;
-    private AwsCredentialsProvider keys;
-    private S3Client client;
-    private boolean closed;
+    private volatile AwsCredentialsProvider keys;
+    private volatile S3Transport transport;
+    private volatile S3Client client;
+    private volatile boolean closed;
 
     S3Connector(
-            StoreSettings settings, Supplier<AwsCredentialsProvider> keySource, Duration patience) {
+            StoreSettings settings,
+            Supplier<AwsCredentialsProvider> keySource,
+            Proxies proxies,
+            Duration patience) {
+        this.proxies = proxies;
         this.settings = settings;
         this.keySource = keySource;
         this.patience = patience;
@@ -45,12 +51,16 @@ final class S3Connector implements AutoCloseable {
             throw new StoreException(Kind.UNAVAILABLE, settings.location() + " is closed");
         }
         if (client == null) {
-            client = build(new S3Transport(sockets(), patience), region());
+            transport = new S3Transport(sockets(), proxies, patience);
+            client = build(region());
+            if (closed) {
+                close();
+            }
         }
         return client;
     }
 
-    private S3Client build(S3Transport transport, Region region) throws StoreException {
+    private S3Client build(Region region) throws StoreException {
         try {
             AwsCredentialsProvider source = keySource.get();
             keys = source;
@@ -66,8 +76,7 @@ final class S3Connector implements AutoCloseable {
                             .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
                             .serviceConfiguration(
                                     s3 ->
-                                            s3.pathStyleAccessEnabled(
-                                                            settings.endpoint().isPresent())
+                                            s3.pathStyleAccessEnabled(settings.hasBucketInPath())
                                                     .chunkedEncodingEnabled(false)
                                                     // The transport decides this.
                                                     .expectContinueEnabled(false))
@@ -126,15 +135,17 @@ final class S3Connector implements AutoCloseable {
         return new StoreException(
                 Kind.REFUSED,
                 "cannot use %s: %s (%s)"
-                        .formatted(settings.location(), advice, S3Failures.plain(cause.toString())),
+                        .formatted(settings.location(), advice, S3Failures.reasonOf(cause)),
                 cause);
     }
 
+    /** Takes no lock, because the first request may hang while it builds the client. */
     @Override
-    public synchronized void close() {
+    public void close() {
         closed = true;
         if (client != null) {
             client.close();
+            transport.close();
         }
         if (keys instanceof SdkAutoCloseable closeable) {
             closeable.close();

@@ -3,6 +3,7 @@ package io.taffrail.tier.store;
 
 import io.taffrail.model.PlainText;
 import io.taffrail.tier.store.StoreException.Kind;
+import java.io.IOException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;
 import java.util.Objects;
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.http.SdkHttpResponse;
 
 /**
  * Translation of the SDK's exceptions into kinds and advice. The codes are those of the page "Error
@@ -36,7 +38,11 @@ final class S3Failures {
 
     private record Diagnosis(Kind kind, String advice) {}
 
-    private static final int MAX_QUOTED_CHARS = 300;
+    /** Length up to which a text is quoted whole. A denial of AWS has its reason after two ARNs. */
+    private static final int MAX_QUOTED_CHARS = 1_000;
+
+    /** Length of the start and of the end that remain of a longer text. */
+    private static final int EXCERPT_CHARS = 200;
 
     private final StoreSettings settings;
 
@@ -71,13 +77,18 @@ final class S3Failures {
             return of(diagnosis.kind, action, key, diagnosis.advice + " (" + quote(answer) + ")");
         }
         Diagnosis diagnosis = diagnoseTransfer(failure);
-        Throwable root = causes(failure).reduce((outer, inner) -> inner).orElseThrow();
-        String detail = root.getClass().getSimpleName() + ": " + plain(root.getMessage());
-        return of(diagnosis.kind, action, key, diagnosis.advice + " (" + detail + ")", failure);
+        Throwable transfer =
+                causes(failure).filter(IOException.class::isInstance).findFirst().orElse(failure);
+        return of(
+                diagnosis.kind,
+                action,
+                key,
+                diagnosis.advice + " (" + reasonOf(transfer) + ")",
+                failure);
     }
 
     /** Returns S3's name for an error, or an empty text if the answer has none. */
-    static String code(AwsServiceException answer) {
+    private static String code(AwsServiceException answer) {
         return details(answer).map(AwsErrorDetails::errorCode).orElse("");
     }
 
@@ -110,6 +121,12 @@ final class S3Failures {
             case "InvalidObjectState" ->
                     refused(
                             "the object is archived. Restore it, and remove the lifecycle rule that archives objects");
+            case "EntityTooLarge" -> tooLarge();
+            case "InvalidStorageClass" ->
+                    refused("the store lacks this storage class. Correct tier.s3.storage.class");
+            case "SecondLevelDomainForbidden", "PathStyleDomainForbidden" ->
+                    refused(
+                            "the store needs the bucket in the host name. Set tier.s3.addressing to virtual");
             case "InvalidRange" -> new Diagnosis(Kind.DAMAGED, "the object is too short");
             case "BadDigest", "InvalidDigest" ->
                     new Diagnosis(Kind.DAMAGED, "the bytes that arrived do not match their MD5");
@@ -123,13 +140,27 @@ final class S3Failures {
 
     private Diagnosis diagnoseStatus(Action action, AwsServiceException answer) {
         int status = answer.statusCode();
+        if (status == 413) {
+            return tooLarge();
+        }
+        if (status == 407) {
+            return refused(
+                    "the proxy needs a valid user and password. Put them into its URL in HTTP_PROXY");
+        }
+        if (status == 403 && quote(answer).contains("kms:")) {
+            return refused(
+                    "access to the KMS key is denied. Allow kms:GenerateDataKey and kms:Decrypt on it for the keys in use");
+        }
         if (status == 401 || status == 403) {
             return refused(
                     "access is denied. Allow "
                             + action.permission
                             + " on the bucket "
                             + settings.bucket()
-                            + " for the keys in use");
+                            + " for the keys in use"
+                            + (action == Action.PUT
+                                    ? ", and set tier.s3.encryption if its policy demands that"
+                                    : ""));
         }
         if (status == 301) {
             return wrongRegion(answer);
@@ -141,6 +172,11 @@ final class S3Failures {
         return code(answer).isEmpty()
                 ? unavailable("the answer is not one of S3. Check tier.s3.endpoint and any proxy")
                 : refused("the store rejects the request. Check the settings of the bucket");
+    }
+
+    private static Diagnosis tooLarge() {
+        return refused(
+                "the object is too large for the store or a proxy. Raise that limit, or set the topic's segment.bytes well below it");
     }
 
     private static Diagnosis wrongRegion(AwsServiceException answer) {
@@ -177,12 +213,37 @@ final class S3Failures {
 
     private static String quote(AwsServiceException answer) {
         String message = details(answer).map(AwsErrorDetails::errorMessage).orElse("");
-        String text = code(answer).isEmpty() ? "" : " " + code(answer) + ": " + message;
-        return plain("HTTP " + answer.statusCode() + text);
+        String page =
+                details(answer)
+                        .map(AwsErrorDetails::sdkHttpResponse)
+                        .flatMap(SdkHttpResponse::statusText)
+                        .orElse("");
+        String text = code(answer).isEmpty() ? page : code(answer) + ": " + message;
+        return plain(("HTTP " + answer.statusCode() + " " + text).strip());
     }
 
     private static Optional<AwsErrorDetails> details(AwsServiceException answer) {
         return Optional.ofNullable(answer.awsErrorDetails());
+    }
+
+    /**
+     * Returns the type of a failure's root, and each message in its chain that says something new.
+     */
+    static String reasonOf(Throwable failure) {
+        StringBuilder text =
+                new StringBuilder(
+                        causes(failure)
+                                .reduce((outer, inner) -> inner)
+                                .orElseThrow()
+                                .getClass()
+                                .getSimpleName());
+        for (String message :
+                causes(failure).map(Throwable::getMessage).filter(Objects::nonNull).toList()) {
+            if (text.indexOf(message) < 0) {
+                text.append(": ").append(message);
+            }
+        }
+        return plain(text.toString());
     }
 
     /** Returns a foreign text as one short line. */
@@ -190,7 +251,9 @@ final class S3Failures {
         String text = String.valueOf(foreign);
         return PlainText.line(
                 text.length() > MAX_QUOTED_CHARS
-                        ? text.substring(0, MAX_QUOTED_CHARS) + "..."
+                        ? text.substring(0, EXCERPT_CHARS)
+                                + " ... "
+                                + text.substring(text.length() - EXCERPT_CHARS)
                         : text);
     }
 

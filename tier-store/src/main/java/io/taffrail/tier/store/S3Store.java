@@ -13,6 +13,7 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
@@ -20,8 +21,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
-import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.ResponseInputStream;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -37,9 +36,6 @@ import software.amazon.awssdk.services.s3.model.PutObjectRequest;
 final class S3Store implements ObjectStore {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    /** Limit of S3 for one PUT. */
-    private static final long MAX_OBJECT_BYTES = 5L << 30;
-
     /** Limit for the pages of one call, so that a faulty server cannot hold it forever. */
     private static final int MAX_PAGES = 10_000;
 
@@ -48,38 +44,50 @@ final class S3Store implements ObjectStore {
 
     private final String bucket;
     private final String prefix;
+    private final S3Options options;
     private final S3Connector connector;
     private final S3Failures failures;
 
-    S3Store(StoreSettings settings, Supplier<AwsCredentialsProvider> keys, Duration patience) {
+    S3Store(
+            StoreSettings settings,
+            Supplier<AwsCredentialsProvider> keys,
+            Proxies proxies,
+            Duration patience) {
+        options = settings.options();
         bucket = settings.bucket();
         prefix = settings.prefix();
-        connector = new S3Connector(settings, keys, patience);
+        connector = new S3Connector(settings, keys, proxies, patience);
         failures = new S3Failures(settings);
     }
 
     static ObjectStore of(StoreSettings settings) {
-        return new S3Store(settings, () -> DefaultCredentialsProvider.builder().build(), PATIENCE);
+        return new S3Store(
+                settings,
+                () -> S3Keys.find(System.getenv()),
+                new Proxies(System.getenv()),
+                PATIENCE);
     }
 
     static ObjectStore of(StoreSettings settings, AccessKey key) {
         AwsCredentialsProvider keys = () -> AwsBasicCredentials.create(key.id(), key.secret());
-        return new S3Store(settings, () -> keys, PATIENCE);
+        return new S3Store(settings, () -> keys, new Proxies(System.getenv()), PATIENCE);
     }
 
     @Override
     public void put(String key, Content content) throws StoreException {
         String name = nameOf(key);
-        if (content.bytes() > MAX_OBJECT_BYTES) {
-            throw failures.of(
-                    Kind.REFUSED, Action.PUT, key, "S3 accepts at most 5 GiB. Lower segment.bytes");
-        }
+        // A manifest lives for minutes, and the cheaper classes charge for at least 30 days.
+        Optional<String> storageClass =
+                options.storageClass().filter(any -> !key.endsWith(".manifest"));
         PutObjectRequest request =
                 PutObjectRequest.builder()
                         .bucket(bucket)
                         .key(name)
                         .contentLength(content.bytes())
                         .contentMD5(Base64.getEncoder().encodeToString(content.md5()))
+                        .serverSideEncryption(options.encryption().orElse(null))
+                        .ssekmsKeyId(options.kmsKey().orElse(null))
+                        .storageClass(storageClass.orElse(null))
                         .build();
         RequestBody body =
                 RequestBody.fromContentProvider(
@@ -88,31 +96,9 @@ final class S3Store implements ObjectStore {
                         "application/octet-stream");
         try {
             requireS3(connector.client().putObject(request, body).eTag(), Action.PUT, key);
-        } catch (AwsServiceException e) {
-            throw failures.translate(Action.PUT, key, withReason(e, key));
         } catch (SdkException | UncheckedIOException e) {
             throw failures.translate(Action.PUT, key, e);
         }
-    }
-
-    /**
-     * Returns an error that names its reason, if possible. The JDK drops the body of an answer to
-     * {@code Expect: 100-continue}. A read meets the same error if bucket, keys, region or clock
-     * are wrong.
-     */
-    private AwsServiceException withReason(AwsServiceException refusal, String key) {
-        if (!S3Failures.code(refusal).isEmpty() || refusal.statusCode() >= 500) {
-            return refusal;
-        }
-        try {
-            open(key, "bytes=0-0").close();
-        } catch (AwsServiceException e) {
-            boolean isSame = e.statusCode() == refusal.statusCode();
-            return isSame && !S3Failures.code(e).equals("NoSuchKey") ? e : refusal;
-        } catch (IOException | SdkException | UncheckedIOException e) {
-            refusal.addSuppressed(e);
-        }
-        return refusal;
     }
 
     @Override
@@ -213,7 +199,7 @@ final class S3Store implements ObjectStore {
     private static ByteBuffer read(InputStream body, int bytes) throws IOException {
         byte[] result = new byte[bytes];
         int found = body.readNBytes(result, 0, bytes);
-        if (found < bytes) { // the JDK reports a closed connection as the end of the body
+        if (found < bytes) {
             throw new EOFException("the answer ended after " + found + " of " + bytes + " bytes");
         }
         return ByteBuffer.wrap(result);

@@ -4,7 +4,10 @@ package io.taffrail.tier.store;
 import io.taffrail.logstore.files.FileSystem;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URL;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -21,7 +24,11 @@ import java.util.regex.Pattern;
  * @param caFile PEM file with the certificates to trust instead of those of the Java runtime
  */
 public record StoreSettings(
-        String location, Optional<URI> endpoint, Optional<String> region, Optional<Path> caFile) {
+        String location,
+        Optional<URI> endpoint,
+        Optional<String> region,
+        Optional<Path> caFile,
+        S3Options options) {
     private static final Pattern URL = Pattern.compile("(?is)s3:.*|[a-z][a-z0-9+.-]+:/.*");
 
     /** Bucket and prefix. Old buckets, and those of other stores, may have capitals and _. */
@@ -31,10 +38,40 @@ public record StoreSettings(
     /** S3 allows 1,024 bytes for prefix and key together. */
     private static final int MAX_BUCKET_LOCATION_CHARS = 768;
 
+    private static final Duration DIRECTORY_PATIENCE = Duration.ofSeconds(20);
+
+    /**
+     * Limit for what the transport's own 30 s do not cover: DNS, and the sources of keys and
+     * region.
+     */
+    private static final Duration BUCKET_PATIENCE = Duration.ofSeconds(45);
+
     public StoreSettings {
         requireLocation(location);
         endpoint.ifPresent(address -> parseEndpoint(address.toString()));
         region.ifPresent(StoreSettings::requireRegion);
+        if (isUrl(location) && options.addressing() == S3Options.Addressing.VIRTUAL) {
+            requireVirtualHost(location, endpoint);
+        }
+    }
+
+    /** Creates settings with the default options. */
+    public StoreSettings(
+            String location,
+            Optional<URI> endpoint,
+            Optional<String> region,
+            Optional<Path> caFile) {
+        this(location, endpoint, region, caFile, S3Options.DEFAULT);
+    }
+
+    /** Refuses the cases in which the SDK would silently put the bucket into the path. */
+    private static void requireVirtualHost(String location, Optional<URI> endpoint) {
+        require(
+                location.matches("s3://[a-z0-9-]{3,63}(/.*)?"),
+                "Virtual addressing needs a bucket whose name has up to 63 small letters, digits and -");
+        require(
+                endpoint.filter(server -> server.getHost().matches("[0-9.]+|\\[.*")).isEmpty(),
+                "Virtual addressing needs an endpoint with a host name, not an IP address");
     }
 
     /** Returns the settings of a directory. */
@@ -96,7 +133,7 @@ public record StoreSettings(
                 "The URL must not contain keys: set the variables AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
     }
 
-    private static void require(boolean holds, String rule) {
+    static void require(boolean holds, String rule) {
         if (!holds) {
             throw new IllegalArgumentException(rule);
         }
@@ -111,12 +148,36 @@ public record StoreSettings(
      * SDK, such as the environment and the role of a pod.
      */
     public ObjectStore open(FileSystem files) {
-        return isBucket() ? S3Store.of(this) : new DirectoryStore(files, Path.of(location));
+        return new DeadlineStore(
+                isBucket() ? S3Store.of(this) : new DirectoryStore(files, Path.of(location)),
+                threads());
     }
 
     /** Returns the store, without any I/O. A bucket uses only this key. */
     public ObjectStore open(FileSystem files, AccessKey key) {
-        return isBucket() ? S3Store.of(this, key) : open(files);
+        return isBucket() ? new DeadlineStore(S3Store.of(this, key), threads()) : open(files);
+    }
+
+    /** Returns whether the location is a directory that exists. Fails if its mount hangs. */
+    public boolean isExistingDirectory() throws StoreException {
+        try (RequestThreads threads = threads()) {
+            return threads.call("find " + location, () -> Files.isDirectory(Path.of(location)));
+        }
+    }
+
+    private RequestThreads threads() {
+        return isBucket()
+                ? new RequestThreads(
+                        BUCKET_PATIENCE, "Check DNS, and the source of the keys, such as STS")
+                : new RequestThreads(DIRECTORY_PATIENCE, "Check the mount and its server");
+    }
+
+    boolean hasBucketInPath() {
+        return switch (options.addressing()) {
+            case AUTO -> endpoint.isPresent();
+            case PATH -> true;
+            case VIRTUAL -> false;
+        };
     }
 
     String bucket() {

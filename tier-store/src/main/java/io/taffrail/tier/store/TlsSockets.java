@@ -3,7 +3,6 @@ package io.taffrail.tier.store;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,15 +13,13 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/**
- * Factory of TLS sockets that another thread can close during a write. Without {@code SO_LINGER},
- * {@code SSLSocket.close} waits for the write, which never ends if the peer has stopped reading.
- * Thread-safe.
- */
-final class TlsSockets extends SSLSocketFactory {
+/** TLS for the connections to a store. Thread-safe. */
+final class TlsSockets {
     private final SSLSocketFactory standard;
 
     private TlsSockets(SSLSocketFactory standard) {
@@ -53,46 +50,13 @@ final class TlsSockets extends SSLSocketFactory {
         return new TlsSockets(context.getSocketFactory());
     }
 
-    private static Socket closable(Socket socket) throws IOException {
-        socket.setSoLinger(true, 0);
+    /** Starts TLS on a connection, and checks that the server's certificate names the host. */
+    Socket handshake(Socket plain, String host, int port) throws IOException {
+        SSLSocket socket = (SSLSocket) standard.createSocket(plain, host, port, true);
+        SSLParameters parameters = socket.getSSLParameters();
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
+        socket.setSSLParameters(parameters);
+        socket.startHandshake();
         return socket;
-    }
-
-    @Override
-    public Socket createSocket(Socket plain, String host, int port, boolean autoClose)
-            throws IOException {
-        return closable(standard.createSocket(plain, host, port, autoClose));
-    }
-
-    @Override
-    public Socket createSocket(String host, int port) throws IOException {
-        return closable(standard.createSocket(host, port));
-    }
-
-    @Override
-    public Socket createSocket(String host, int port, InetAddress local, int localPort)
-            throws IOException {
-        return closable(standard.createSocket(host, port, local, localPort));
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port) throws IOException {
-        return closable(standard.createSocket(host, port));
-    }
-
-    @Override
-    public Socket createSocket(InetAddress host, int port, InetAddress local, int localPort)
-            throws IOException {
-        return closable(standard.createSocket(host, port, local, localPort));
-    }
-
-    @Override
-    public String[] getDefaultCipherSuites() {
-        return standard.getDefaultCipherSuites();
-    }
-
-    @Override
-    public String[] getSupportedCipherSuites() {
-        return standard.getSupportedCipherSuites();
     }
 }

@@ -27,6 +27,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
@@ -114,6 +115,7 @@ final class S3StoreTest {
                 new StoreSettings(
                         "s3://logs/prod", Optional.of(endpoint), Optional.of("north"), caFile),
                 () -> keys,
+                new Proxies(Map.of()),
                 patience);
     }
 
@@ -233,6 +235,7 @@ final class S3StoreTest {
         "400, AuthorizationHeaderMalformed, REFUSED, tier.s3.region to south",
         "301, PermanentRedirect, REFUSED, tier.s3.region to south",
         "400, InvalidArgument, REFUSED, InvalidArgument",
+        "413, Other, REFUSED, segment.bytes",
         "416, InvalidRange, DAMAGED, too short",
         "400, RequestTimeout, UNAVAILABLE, network",
         "307, TemporaryRedirect, UNAVAILABLE, HTTP 307",
@@ -398,11 +401,38 @@ final class S3StoreTest {
                     .hasMessageContaining("tier.s3.ca.file");
             assertFails(Kind.REFUSED, () -> without.put("a", large(1 << 20)));
             assertThat(with.getWhole("a", 1).remaining()).isEqualTo(1);
+            checkTunnelAndHostName(ca);
 
             script = exchange -> ended.await();
             assertFails(Kind.UNAVAILABLE, () -> impatient.put("a", large(128 << 20)))
                     .hasMessageContaining("stalled");
         }
+    }
+
+    private void checkTunnelAndHostName(Optional<Path> ca) throws Exception {
+        int port = server.getAddress().getPort();
+        try (WireServer proxy = WireServer.tunnelTo(port);
+                ObjectStore right = through(proxy, "https://127.0.0.1:" + port, ca);
+                ObjectStore otherName = through(proxy, "https://localhost:" + port, ca)) {
+            right.put("a", large(1 << 20));
+            assertThat(proxy.heads())
+                    .singleElement()
+                    .asString()
+                    .startsWith("CONNECT 127.0.0.1:" + port)
+                    .contains("Proxy-Authorization: Basic dTpw");
+            assertThat(requests).noneMatch(headers -> headers.containsKey("Proxy-Authorization"));
+            assertFails(Kind.REFUSED, () -> otherName.delete("a"))
+                    .hasMessageContaining("No name matching localhost");
+        }
+    }
+
+    private static ObjectStore through(WireServer proxy, String endpoint, Optional<Path> ca) {
+        return new S3Store(
+                new StoreSettings(
+                        "s3://logs", Optional.of(URI.create(endpoint)), Optional.of("north"), ca),
+                () -> KEYS,
+                new Proxies(Map.of("HTTPS_PROXY", "http://u:p@" + proxy.address())),
+                PATIENT);
     }
 
     @Test

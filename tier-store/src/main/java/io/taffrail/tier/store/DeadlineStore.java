@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.store;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/** Store whose calls fail if those of another one hang. Thread-safe. */
+record DeadlineStore(ObjectStore store, RequestThreads threads) implements ObjectStore {
+    private <T> T call(String verb, String key, RequestThreads.Request<T> request)
+            throws StoreException {
+        return threads.call(verb + " " + location() + "/" + key, request);
+    }
+
+    @Override
+    public void put(String key, Content content) throws StoreException {
+        call(
+                "write",
+                key,
+                () -> {
+                    store.put(key, content);
+                    return null;
+                });
+    }
+
+    @Override
+    public ByteBuffer get(String key, long position, int bytes) throws StoreException {
+        return call("read", key, () -> store.get(key, position, bytes));
+    }
+
+    @Override
+    public ByteBuffer getWhole(String key, int maxBytes) throws StoreException {
+        return call("read", key, () -> store.getWhole(key, maxBytes));
+    }
+
+    @Override
+    public List<Listed> list(String folder, String afterKey) throws StoreException {
+        return call("list", folder, () -> store.list(folder, afterKey));
+    }
+
+    @Override
+    public List<String> folders(String folder) throws StoreException {
+        return call("list", folder, () -> store.folders(folder));
+    }
+
+    @Override
+    public void delete(String key) throws StoreException {
+        call(
+                "delete",
+                key,
+                () -> {
+                    store.delete(key);
+                    return null;
+                });
+    }
+
+    @Override
+    public ObjectStore sparing(long bytes) {
+        return new DeadlineStore(store.sparing(bytes), threads);
+    }
+
+    @Override
+    public String location() {
+        return store.location();
+    }
+
+    @Override
+    public void close() {
+        threads.close();
+        store.close();
+    }
+}
