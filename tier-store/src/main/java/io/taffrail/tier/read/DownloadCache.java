@@ -12,6 +12,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -132,6 +133,11 @@ final class DownloadCache<V> {
         return true;
     }
 
+    /** Returns a value if it is in memory. */
+    synchronized Optional<V> peek(Key key) {
+        return Optional.ofNullable(admitted.get(key)).map(entry -> entry.value);
+    }
+
     /** Notes that a reader has passed a value, so that it is the first to make room. */
     void finish(Key key) {
         synchronized (this) {
@@ -214,9 +220,15 @@ final class DownloadCache<V> {
     }
 
     private void start(Entry entry) {
+        long queuedNanos = clock.nanoTime();
         threads.execute(
                 () -> {
                     try {
+                        // If the store hangs, each download before this one has taken its whole
+                        // deadline.
+                        if (clock.nanoTime() - queuedNanos > MAX_WAIT_NANOS) {
+                            throw overloaded();
+                        }
                         arrived(entry, entry.download.run());
                         entry.done.complete(null);
                     } catch (IOException | RuntimeException | OutOfMemoryError e) {

@@ -3,6 +3,7 @@ package io.taffrail.tier.read;
 
 import io.taffrail.api.internal.v1.TierChunk;
 import io.taffrail.api.internal.v1.TierExtent;
+import io.taffrail.api.internal.v1.TierFooter;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.logstore.TimedOffset;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 
 /**
@@ -23,6 +25,8 @@ import java.util.function.Function;
 public final class History {
     /** Downloads at a time for one reader. With 30 ms for each, eight give only 150 MB/s. */
     static final int CHUNKS_AHEAD = 16;
+
+    private static final int USUAL_CHUNK_BYTES = 1 << 20;
 
     /**
      * Whole entries that the reader may see, possibly none. The buffer is shared, so a caller that
@@ -72,6 +76,9 @@ public final class History {
         Entries entries = entriesOf(located, offset, maxBytes);
         if (entries.nextOffset == located.extent().getEndOffset()) {
             cache.finish(objects, located.object, located.chunk.getSection());
+            if (entries.nextOffset == located.object.getExtent().getEndOffset()) {
+                cache.finishFooter(objects, located.object);
+            }
             readAhead(entries.nextOffset);
         }
         return entries;
@@ -82,28 +89,40 @@ public final class History {
         return entriesOf(locate(offset), offset, maxBytes);
     }
 
+    /**
+     * Requests footers twice as far ahead as chunks, so that they are here when their chunks are
+     * due.
+     */
     private void readAhead(long offset) {
         try {
             long next = offset;
-            for (int count = 0; next < endOffset() && count < 2 * CHUNKS_AHEAD; count++) {
-                Located located =
-                        locate(next); // further than the chunks, so that the next footer is early
+            for (long count = 0; next < endOffset() && count < 2 * CHUNKS_AHEAD; count++) {
+                TierNode object = objectAt(next);
+                Optional<TierFooter> footer = cache.footerAhead(objects, object);
+                if (footer.isEmpty()) {
+                    count += object.getExtent().getBytes() / USUAL_CHUNK_BYTES;
+                    next = object.getExtent().getEndOffset();
+                    continue;
+                }
+                TierChunk chunk = find(footer.get().getChunksList(), TierChunk::getExtent, next);
                 if (count < CHUNKS_AHEAD
-                        && !cache.chunkAhead(objects, located.object, located.chunk.getSection())) {
+                        && !cache.chunkAhead(objects, object, chunk.getSection())) {
                     return;
                 }
-                next = located.extent().getEndOffset();
+                next = chunk.getExtent().getEndOffset();
             }
         } catch (IOException e) {
-            // An index is being downloaded, or the read that needs it will report the failure.
+            // A page is being downloaded, or the read that needs it will report the failure.
         }
     }
 
-    private Located locate(long offset) throws IOException {
+    private TierNode objectAt(long offset) throws IOException {
         TierNode node = find(manifest.getNodesList(), TierNode::getExtent, offset);
-        if (node.getPage()) {
-            node = find(cache.page(objects, node), TierNode::getExtent, offset);
-        }
+        return node.getPage() ? find(cache.page(objects, node), TierNode::getExtent, offset) : node;
+    }
+
+    private Located locate(long offset) throws IOException {
+        TierNode node = objectAt(offset);
         return new Located(
                 node,
                 find(cache.footer(objects, node).getChunksList(), TierChunk::getExtent, offset));

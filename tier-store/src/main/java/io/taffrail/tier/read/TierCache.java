@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -59,6 +60,19 @@ public final class TierCache {
                 key(objects, object, object.getIndex()),
                 parsedBytes(object),
                 () -> objects.footer(object));
+    }
+
+    /** Returns a footer that is in memory, or requests it if there is room. */
+    Optional<TierFooter> footerAhead(PartitionObjects objects, TierNode object) {
+        DownloadCache.Key key = key(objects, object, object.getIndex());
+        return footers.getAhead(key, parsedBytes(object), () -> objects.footer(object))
+                ? footers.peek(key)
+                : Optional.empty();
+    }
+
+    /** Notes that a reader has passed an object. */
+    void finishFooter(PartitionObjects objects, TierNode object) {
+        footers.finish(key(objects, object, object.getIndex()));
     }
 
     /** Returns the entries of a chunk, which the caller must not change. */

@@ -105,6 +105,18 @@ class DownloadCacheTest {
     }
 
     @Test
+    void aDownloadFailsThatHasWaitedTooLongForAThread() {
+        hangs = true;
+        CompletableFuture<Integer> value = read(1, BYTES);
+        scheduler.runFor(Duration.ofSeconds(21));
+        hanging.get(0).run();
+
+        assertThat(value).isCompletedExceptionally();
+        assertThat(downloaded).isEmpty();
+        assertThat(cache.usedBytes()).isZero();
+    }
+
+    @Test
     void manyReadersEachGetTheirValueWithOneDownloadWithinTheMemory() {
         List<CompletableFuture<Integer>> reads =
                 IntStream.range(0, 200).mapToObj(i -> read(i / 2, BYTES)).toList();
