@@ -25,6 +25,13 @@ final class TierMetrics {
                 .description(
                         "0 while uploads, downloads or deletions in the object store keep failing, else 1")
                 .register(registry);
+        Gauge.builder(
+                        "taffrail.tier.pending.age",
+                        () -> tiers.health().pendingAge().toMillis() / 1_000.0)
+                .description(
+                        "Age of the oldest record that is not uploaded, in the partitions that this broker leads, or 0")
+                .baseUnit("seconds")
+                .register(registry);
         Gauge.builder("taffrail.tier.remote.bytes", tiers::remoteBytes)
                 .description(
                         "Size of the uploaded records of the partitions that this broker leads")

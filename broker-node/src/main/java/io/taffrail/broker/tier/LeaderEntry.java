@@ -33,6 +33,7 @@ final class LeaderEntry {
     private final WantedState wanted;
     private final StoreWork work;
     private final Runnable onDecided;
+    private ManifestUpdate copy; // of the highest manifest; kept after a failure, otherwise null
     private boolean searched; // for the highest manifest
     private Optional<RestartPoint> restart = Optional.empty();
     private volatile Admission admission = new Admission.Waiting();
@@ -93,6 +94,9 @@ final class LeaderEntry {
     /** Copies the highest manifest into the topic's new tier. Blocks. */
     private Optional<ManifestUpdate.Written> successorOfHighest(TierFacts facts)
             throws StoreException {
+        if (copy != null) {
+            return Optional.of(work.write(copy, facts));
+        }
         Optional<TierManifest> highest =
                 tier.objects()
                         .highestManifest(facts.tier().lineageOf(log.partition().partition()))
@@ -106,12 +110,13 @@ final class LeaderEntry {
         if (highest.isEmpty()) {
             return Optional.empty();
         }
-        ManifestUpdate update = work.update(highest.get(), facts);
-        return Optional.of(work.write(update, facts));
+        copy = work.update(highest.get(), facts);
+        return Optional.of(work.write(copy, facts));
     }
 
     private void onSearched(TierFacts facts, Optional<ManifestUpdate.Written> written) {
         searched = true;
+        copy = null;
         written.ifPresent(
                 manifest -> {
                     tier.expect(manifest);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.tier;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.Clock;
 import io.taffrail.tier.read.NotLoadedException;
@@ -22,6 +23,9 @@ public final class TierHealth {
     private static final Duration NOTED_LAG = Duration.ofMinutes(15);
 
     private static final Duration READS_FORGOTTEN = Duration.ofSeconds(30);
+
+    /** Longest time between two failed reads of a series. It is above the deadline of a request. */
+    private static final Duration READS_APART = Duration.ofMinutes(1);
 
     /**
      * Missing or damaged object that a reader has met.
@@ -58,7 +62,7 @@ public final class TierHealth {
     }
 
     void onReadFailed(String why) {
-        reads.forgetAfter(READS_FORGOTTEN);
+        reads.forgetAfter(READS_APART);
         reads.failed(why);
     }
 
@@ -105,11 +109,10 @@ public final class TierHealth {
 
     /** Returns the last failure of a kind of request that has failed for a while. */
     Optional<String> storeFailure() {
-        reads.forgetAfter(READS_FORGOTTEN);
         List<TierLeadership> all = leaders.get();
         return checks.lasting()
                 .or(() -> all.stream().flatMap(each -> each.uploadFailure().stream()).findFirst())
-                .or(reads::lasting)
+                .or(() -> reads.lasting().filter(any -> reads.hasFailedWithin(READS_FORGOTTEN)))
                 .or(retirements::lasting)
                 .or(
                         () ->
@@ -127,6 +130,17 @@ public final class TierHealth {
                 .orElse(Duration.ZERO);
     }
 
+    /**
+     * Returns the age of the oldest record that is not uploaded, in the partitions that this broker
+     * leads.
+     */
+    public Duration pendingAge() {
+        return leaders.get().stream()
+                .map(TierLeadership::pendingAge)
+                .max(Comparator.naturalOrder())
+                .orElse(Duration.ZERO);
+    }
+
     /** Returns the problems, the most serious first. */
     public List<HealthProblem> problems() {
         List<HealthProblem> problems = new ArrayList<>();
@@ -137,7 +151,7 @@ public final class TierHealth {
             problems.add(storeProblem(failure.get(), lag));
         } else if (lag.compareTo(NOTED_LAG) > 0) {
             problems.add(
-                    problem(
+                    HealthKind.TIER_UPLOADS_BEHIND.problem(
                             "the uploads of broker %d are %d s behind"
                                     .formatted(brokerId, lag.toSeconds()),
                             "only the brokers have these records, and their disks grow. The store may be slow, a transaction may be open, or tiering was just turned on. 'taffrail topic describe' shows the partitions"));
@@ -147,7 +161,7 @@ public final class TierHealth {
 
     private HealthProblem storeProblem(String failure, Duration lag) {
         long waiting = leaders.get().stream().filter(each -> !each.isLeading()).count();
-        return problem(
+        return HealthKind.TIER_STORE_FAILING.problem(
                 "broker %d cannot use the object store".formatted(brokerId)
                         + (lag.isZero()
                                 ? ""
@@ -193,14 +207,10 @@ public final class TierHealth {
                 .findFirst()
                 .map(
                         first ->
-                                problem(
+                                HealthKind.TIER_OBJECTS_DAMAGED.problem(
                                         "broker %d has found missing or damaged objects in the store"
                                                 .formatted(brokerId),
                                         first
-                                                + ". 'taffrail tier verify' shows all such offsets. Put the objects back from a copy of the store, or delete the records up to there with 'taffrail topic trim'"));
-    }
-
-    private static HealthProblem problem(String summary, String advice) {
-        return HealthProblem.newBuilder().setSummary(summary).setAdvice(advice).build();
+                                                + ". 'taffrail tier verify' shows all such offsets. Put the objects back from a copy of the store. If there is none, move the readers past these offsets with 'taffrail group reset': all other records stay readable"));
     }
 }

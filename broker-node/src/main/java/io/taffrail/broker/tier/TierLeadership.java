@@ -2,7 +2,6 @@
 package io.taffrail.broker.tier;
 
 import io.taffrail.api.internal.v1.TierManifest;
-import io.taffrail.api.internal.v1.TierTopic;
 import io.taffrail.logstore.LogExport;
 import io.taffrail.logstore.LogExport.SegmentFacts;
 import io.taffrail.logstore.PartitionLog;
@@ -10,11 +9,11 @@ import io.taffrail.logstore.RetentionRule;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.Uploaded;
-import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.ObjectUpload;
-import java.io.IOException;
+import io.taffrail.tier.write.SegmentUpload;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +42,7 @@ public final class TierLeadership {
     private final StoreWork work;
     private final LeaderEntry entry;
     private final Cleanup cleanup;
+    private final Uploads uploads;
     private final AtomicLong requestedLogStart = new AtomicLong();
     private volatile TieredLeader leader; // null until the replica has its role
     private volatile boolean woken = true;
@@ -54,6 +54,7 @@ public final class TierLeadership {
     private boolean rests;
     private boolean deletesLocally;
     private long announcedLogStart;
+    private Optional<String> lastWarning = Optional.empty();
 
     TierLeadership(PartitionTier tier, PartitionLog log, int leaderEpoch, Runnable onAdmission) {
         this.tier = tier;
@@ -66,6 +67,7 @@ public final class TierLeadership {
         this.work = new StoreWork(tier, leaderEpoch, this::step);
         this.entry = new LeaderEntry(tier, log, wanted, work, onAdmission);
         this.cleanup = new Cleanup(tier, work);
+        this.uploads = new Uploads(tier, leaderEpoch, work, wanted, cleanup, () -> ended);
     }
 
     /** Returns whether the replica may take its role as leader. */
@@ -141,6 +143,7 @@ public final class TierLeadership {
         List<SegmentFacts> segments = new LogExport(log).segments();
         Optional<TierManifest> manifest = tier.manifestForLeader(facts);
         Optional<Visibility> visible = leader.visibility();
+        warnOfLateUploads(facts);
         followStarts(facts.state());
         wantStarts(facts, segments, manifest, visible);
         boolean settled = wanted.sendUnlessIn(facts);
@@ -149,12 +152,13 @@ public final class TierLeadership {
                 && !work.isBusy()
                 && log.logStartOffset() <= facts.state().uploadedEndOffset()) {
             cleanup.step(facts, manifest.get());
-            writeIfDue(
+            uploads.step(
                     facts,
                     manifest.get(),
-                    visible.flatMap(stable -> plan(facts.state(), segments, stable)));
+                    visible.flatMap(stable -> plan(facts.state(), segments, stable))
+                            .map(plan -> new SegmentUpload(log, plan, isUrgent(facts, segments))));
         }
-        return settled && manifest.isPresent() && work.trouble().last().isEmpty();
+        return settled && manifest.isPresent() && !uploads.hasFailed();
     }
 
     // The starts
@@ -250,59 +254,36 @@ public final class TierLeadership {
         return Optional.of(environment.plan().upload(state, end.getAsLong(), stable, committed));
     }
 
-    private void writeIfDue(
-            TierFacts facts, TierManifest previous, Optional<ObjectUpload.Plan> plan) {
-        TierTopic topic = work.describe(facts);
-        if (plan.isEmpty()
-                && previous.getLogStartOffset() >= facts.state().logStartOffset()
-                && previous.getTopic().equals(topic)
-                && !cleanup.lacks(previous)) {
-            work.trouble().succeeded(); // what has failed is no longer needed
+    private boolean isUrgent(TierFacts facts, List<SegmentFacts> segments) {
+        return prefersStore(facts.entry())
+                || TierPlan.isBehind(segments, facts.state(), lagOf(segments, facts.state()));
+    }
+
+    private Duration lagOf(List<SegmentFacts> segments, TierState state) {
+        return TierPlan.uploadLag(
+                segments, state, log.config().segmentAge(), environment.clock().wallMs());
+    }
+
+    /** Warns once for each topic and value, because the setting may come from any client. */
+    private void warnOfLateUploads(TierFacts facts) {
+        if (log.partition().partition() != 0) {
             return;
         }
-        if (work.trouble().last().isPresent()
-                || !previous.getTopic().getPlace().equals(topic.getPlace())) {
-            cleanup.sweepAfterCommit();
-        }
-        work.upload(
-                () -> write(facts, previous, plan),
-                written -> {
-                    tier.expect(written);
-                    wanted.replace(facts.state().manifest(), written);
-                },
-                work.trouble());
-    }
-
-    /** Stores the data, and then the manifest (S2). Blocks. */
-    private ManifestUpdate.Written write(
-            TierFacts facts, TierManifest previous, Optional<ObjectUpload.Plan> plan)
-            throws IOException {
-        requireLeadership();
-        if (work.trouble().last().isPresent()) {
-            work.requireOwnTier(facts); // or each attempt would leave its objects there
-        }
-        ManifestUpdate update = work.update(previous, facts);
-        if (plan.isPresent()) {
-            boolean isUrgent =
-                    prefersStore(facts.entry())
-                            || TierPlan.isBehind(
-                                    new LogExport(log).segments(), facts.state(), progress().lag());
-            update.add(
-                    new ObjectUpload(log, plan.get(), isUrgent)
-                            .run(tier.objects(), work.nextName()));
-        }
-        // Otherwise the log may have been truncated, and a restore may take this manifest.
-        requireLeadership();
-        return work.write(update, facts);
-    }
-
-    private void requireLeadership() throws IOException {
-        if (ended) {
-            throw new IOException("leader epoch " + leaderEpoch + " has ended");
+        Optional<String> warning =
+                TopicDefaults.lateUploads(facts.topic().name(), facts.topic().configs());
+        if (!warning.equals(lastWarning)) {
+            lastWarning = warning;
+            warning.ifPresent(text -> LOG.warn("{}", text));
         }
     }
 
     // State, for any thread
+
+    /** Returns the age of the oldest record that is not uploaded. */
+    Duration pendingAge() {
+        return TierPlan.pendingAge(
+                new LogExport(log).segments(), tier.facts().state(), environment.clock().wallMs());
+    }
 
     /** Returns how far the uploads are. */
     public UploadProgress progress() {
@@ -317,11 +298,7 @@ public final class TierLeadership {
                         .map(Uploaded::bytes)
                         .orElse(0L),
                 log.sizeBytesFrom(end),
-                TierPlan.uploadLag(
-                        new LogExport(log).segments(),
-                        state,
-                        log.config().segmentAge(),
-                        environment.clock().wallMs()));
+                lagOf(new LogExport(log).segments(), state));
     }
 
     /** Returns why the replica does not lead yet, or empty if it does. */
@@ -346,7 +323,7 @@ public final class TierLeadership {
 
     /** Returns why uploads have failed for a while. */
     Optional<String> uploadFailure() {
-        return work.trouble().lasting().or(tier::lastingManifestFailure);
+        return uploads.failure().or(tier::lastingManifestFailure);
     }
 
     Cleanup cleanup() {

@@ -25,10 +25,10 @@ import java.util.function.LongFunction;
 
 /** Decisions of the replicas of a tiered partition. Pure. Simulations override them. */
 public class TierPlan {
-    /** Size up to which the segments of a backlog share one object. */
+    /** Size up to which the segments of a backlog share one upload. */
     static final long MERGED_BYTES = 128 << 20;
 
-    /** Time that the segments of one object may span even if {@code segment.ms} is shorter. */
+    /** Time that the segments of one upload may span even if {@code segment.ms} is shorter. */
     private static final long MERGED_MS = 60_000;
 
     /** Upload lag from which uploads make no pauses. */
@@ -40,7 +40,7 @@ public class TierPlan {
     }
 
     /**
-     * Returns the end of the next object: that of a closed segment above the uploaded end, and at
+     * Returns the end of the next upload: that of a closed segment above the uploaded end, and at
      * most the stable offset (S1). An object expires as a whole, so it spans a limited time.
      */
     public OptionalLong nextUploadEnd(
@@ -109,6 +109,22 @@ public class TierPlan {
                 Math.max(
                         0,
                         Math.min(nowMs - oldest.maxAppendTimeMs(), Math.max(byAgeMs, byAppendMs))));
+    }
+
+    /**
+     * Returns the age of the oldest record that is not uploaded. If a former leader has uploaded a
+     * part of its segment, that is the age of the segment.
+     */
+    static Duration pendingAge(List<SegmentFacts> segments, TierState state, long nowMs) {
+        return segments.stream()
+                .map(SegmentFacts::summary)
+                .filter(
+                        segment ->
+                                segment.entries() > 0
+                                        && segment.endOffset() > state.uploadedEndOffset())
+                .findFirst()
+                .map(oldest -> Duration.ofMillis(Math.max(0, nowMs - oldest.firstAppendTimeMs())))
+                .orElse(Duration.ZERO);
     }
 
     /**

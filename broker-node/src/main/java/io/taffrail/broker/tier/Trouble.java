@@ -49,6 +49,11 @@ final class Trouble {
         }
     }
 
+    /** Returns whether the last failure is at most this old. */
+    synchronized boolean hasFailedWithin(Duration time) {
+        return failures > 0 && clock.nanoTime() - lastNanos <= time.toNanos();
+    }
+
     /** Returns whether the pause after the last failure is over. It doubles with each one. */
     synchronized boolean mayTry() {
         return failures == 0 || clock.nanoTime() - lastNanos >= BACKOFF.after(failures).toNanos();

@@ -77,7 +77,7 @@ class TierPlanTest {
     }
 
     @Test
-    void aBacklogSharesAnObjectUpToItsSize() {
+    void aBacklogSharesAnUploadUpToItsSize() {
         List<SegmentFacts> segments =
                 List.of(
                         closed(0, 200 * MIB, 0),
@@ -90,7 +90,7 @@ class TierPlanTest {
     }
 
     @Test
-    void aBacklogSharesAnObjectUpToTheAgeOfASegment() {
+    void aBacklogSharesAnUploadUpToTheAgeOfASegment() {
         List<SegmentFacts> segments =
                 List.of(closed(0, 100, 0), closed(10, 100, 59_000), closed(20, 100, 59_001));
 
@@ -109,6 +109,15 @@ class TierPlanTest {
         assertThat(TierPlan.uploadLag(byAppend, TierState.NONE, MINUTE, 8_000)).hasSeconds(3);
         assertThat(TierPlan.uploadLag(byAge, TierState.NONE, MINUTE, 70_000)).hasSeconds(10);
         assertThat(TierPlan.uploadLag(byAge, uploadedTo(10), MINUTE, 70_000)).isZero();
+    }
+
+    @Test
+    void thePendingAgeAlsoCountsTheActiveSegment() {
+        List<SegmentFacts> segments = List.of(closed(0, 100, 0), active(10, 5_000));
+
+        assertThat(TierPlan.pendingAge(segments, TierState.NONE, 8_000)).hasSeconds(8);
+        assertThat(TierPlan.pendingAge(segments, uploadedTo(10), 8_000)).hasSeconds(3);
+        assertThat(TierPlan.pendingAge(segments, uploadedTo(20), 8_000)).isZero();
     }
 
     @Test

@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 
 /** Object store that all brokers share. Has faults, and reports each change to a listener. */
 final class SimBucket extends ForwardingStore {
@@ -15,6 +16,8 @@ final class SimBucket extends ForwardingStore {
     private final Listener listener;
     private final List<Map.Entry<String, byte[]>> heldPuts = new ArrayList<>();
     private boolean holdsPuts;
+    private Predicate<String> isUnreadable = key -> false;
+    private Predicate<String> losesAnswer = key -> false;
     private boolean damages;
     private int failures;
     private int damagedDownloads;
@@ -42,6 +45,26 @@ final class SimBucket extends ForwardingStore {
 
     List<String> keys() {
         return store.keys();
+    }
+
+    long requests(SimulatedStore.Request kind) {
+        return store.requests(kind);
+    }
+
+    /** Sets the keys that can be written but not read, as without {@code kms:Decrypt}. */
+    void refuseReads(Predicate<String> keys) {
+        isUnreadable = keys;
+    }
+
+    /** Sets the keys whose PUTs take effect and then fail, as when a gateway times out. */
+    void loseAnswers(Predicate<String> keys) {
+        losesAnswer = keys;
+    }
+
+    private static void failIf(boolean fails) throws StoreException {
+        if (fails) {
+            throw new StoreException(StoreException.Kind.UNAVAILABLE, "the request has failed");
+        }
     }
 
     void down(boolean down) {
@@ -107,6 +130,7 @@ final class SimBucket extends ForwardingStore {
         }
         try {
             store.put(key, content);
+            failIf(losesAnswer.test(key));
         } catch (StoreException e) {
             throw counted(e);
         } finally {
@@ -118,6 +142,7 @@ final class SimBucket extends ForwardingStore {
     public ByteBuffer get(String key, long position, int bytes) throws StoreException {
         try {
             ByteBuffer answer = store.get(key, position, bytes);
+            failIf(isUnreadable.test(key));
             if (damages && !answer.equals(snapshot().get(key, position, bytes))) {
                 damagedDownloads++;
             }
@@ -130,6 +155,7 @@ final class SimBucket extends ForwardingStore {
     @Override
     public ByteBuffer getWhole(String key, int maxBytes) throws StoreException {
         ByteBuffer answer = store.getWhole(key, maxBytes);
+        failIf(isUnreadable.test(key));
         if (damages && !answer.equals(snapshot().getWhole(key, maxBytes))) {
             damagedDownloads++;
         }

@@ -10,8 +10,10 @@ import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.tier.UploadedLog.Written;
 import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.read.History;
+import io.taffrail.tier.read.NotLoadedException;
 import io.taffrail.tier.read.TimeSearch;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -127,6 +129,36 @@ class HistoryTest {
 
         UploadedLog.loaded(() -> history.read(0, Integer.MAX_VALUE));
         assertThat(uploaded.store.requests() - before).isGreaterThan(10);
+    }
+
+    @Test
+    void aReaderDownloadsManySmallObjectsAtATime() throws IOException {
+        UploadedLog uploaded = new UploadedLog(7, 1 << 10);
+        while (uploaded.log.segmentCount() <= 64) {
+            uploaded.append(200);
+        }
+        uploaded.upload();
+        List<Runnable> requests = new ArrayList<>();
+        History history =
+                new History(
+                        uploaded.newCache(requests::add),
+                        uploaded.objects,
+                        uploaded.manifest,
+                        true);
+
+        int roundTrips = 0;
+        for (long next = 0; next < history.endOffset(); ) {
+            try {
+                next = history.read(next, Integer.MAX_VALUE).nextOffset();
+            } catch (NotLoadedException e) {
+                roundTrips++;
+                List<Runnable> together = List.copyOf(requests);
+                requests.clear();
+                together.forEach(Runnable::run);
+            }
+        }
+
+        assertThat(roundTrips).isLessThanOrEqualTo(10);
     }
 
     @Test

@@ -43,6 +43,7 @@ import io.taffrail.tier.read.NotLoadedException;
 import io.taffrail.tier.read.TierCache;
 import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.ObjectUpload;
+import io.taffrail.tier.write.SegmentUpload;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -56,6 +57,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
+import java.util.concurrent.Executor;
 
 /** Log on a simulated disk, which a test uploads as a leader would, and a model of its records. */
 final class UploadedLog {
@@ -105,9 +107,13 @@ final class UploadedLog {
 
     /** Returns a cache whose downloads end before the call that starts them. */
     TierCache newCache() {
+        return newCache(Runnable::run);
+    }
+
+    TierCache newCache(Executor threads) {
         return new TierCache(
                 256 << 20,
-                Runnable::run,
+                threads,
                 new SimulatedProcess(new SimulatedScheduler(1), "idle", failure -> {})
                         .executor("timer"),
                 clock);
@@ -182,16 +188,16 @@ final class UploadedLog {
                     && segment.endOffset() > endOffset()
                     && segment.endOffset() <= stable.endOffset()) {
                 ManifestUpdate update = new ManifestUpdate(objects, manifest, this::nextName);
-                update.add(
-                        new ObjectUpload(
-                                        log,
-                                        new ObjectUpload.Plan(
-                                                endOffset(),
-                                                segment.endOffset(),
-                                                stable.aborted(),
-                                                new OffsetAndEpoch(log.highWatermark(), epoch)),
-                                        true)
-                                .run(objects, nextName()));
+                new SegmentUpload(
+                                log,
+                                new ObjectUpload.Plan(
+                                        endOffset(),
+                                        segment.endOffset(),
+                                        stable.aborted(),
+                                        new OffsetAndEpoch(log.highWatermark(), epoch)),
+                                true)
+                        .run(objects, this::nextName)
+                        .forEach(update::add);
                 commit(update);
             }
         }

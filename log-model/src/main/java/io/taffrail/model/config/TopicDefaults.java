@@ -4,6 +4,7 @@ package io.taffrail.model.config;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /**
  * Defaults of a cluster for the settings of topics. They come from the keys under {@code topic.} in
@@ -51,6 +52,25 @@ public record TopicDefaults(Map<TopicSetting, String> values) {
     /** Returns whether a topic with these settings of its own is tiered. */
     public static boolean isTiered(Map<String, String> own) {
         return "true".equals(own.get(TopicSetting.REMOTE_STORAGE_ENABLE.key()));
+    }
+
+    /** Returns a warning if a tiered topic's own {@code segment.ms} delays its uploads. */
+    public static Optional<String> lateUploads(String topic, Map<String, String> own) {
+        return Optional.ofNullable(own.get(TopicSetting.SEGMENT_MS.key()))
+                .filter(
+                        value ->
+                                isTiered(own)
+                                        && TopicSetting.SEGMENT_MS.problemWith(value).isEmpty())
+                .map(Long::valueOf)
+                .filter(ms -> ms > TIERED_SEGMENT_MS)
+                .map(
+                        ms ->
+                                "the tiered topic '%s' has segment.ms=%d, so a record can wait %d minutes for its upload instead of %d. Until then only the brokers have it. Unset segment.ms to upload sooner"
+                                        .formatted(
+                                                topic,
+                                                ms,
+                                                (ms - 1) / 60_000 + 1,
+                                                TIERED_SEGMENT_MS / 60_000));
     }
 
     /** Returns the value of a setting for topics that do not set it. */

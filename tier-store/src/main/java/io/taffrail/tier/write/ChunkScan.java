@@ -49,10 +49,16 @@ final class ChunkScan {
 
     /**
      * Reads entries. The extents of their chunks also cover offsets that compaction has removed.
+     * Stops before an entry that would exceed {@code maxBytes}, unless it is the first.
      */
-    void run(long fromOffset, long endOffset) throws IOException {
+    void run(long fromOffset, long endOffset, long maxBytes) throws IOException {
         for (long next = fromOffset; next < endOffset; ) {
-            ByteBuffer entries = reader.read(next, endOffset, CHUNK_BYTES);
+            long roomBytes = Math.max(0, maxBytes - position);
+            ByteBuffer entries =
+                    reader.read(next, endOffset, (int) Math.min(CHUNK_BYTES, roomBytes));
+            if (position > 0 && entries.remaining() > roomBytes) {
+                return;
+            }
             TierChunk chunk = describe(entries, next, endOffset);
             digest.update(entries);
             chunks.add(chunk);

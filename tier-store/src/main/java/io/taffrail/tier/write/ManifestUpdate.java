@@ -14,6 +14,7 @@ import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.Extents;
+import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.StoreException;
@@ -24,7 +25,7 @@ import java.util.function.Supplier;
 
 /**
  * Step from one manifest to the next: drops what has expired, adds an object, and moves objects
- * into and out of pages. For one thread. Blocks.
+ * into and out of pages. For one thread at a time. Blocks.
  */
 public final class ManifestUpdate {
     /**
@@ -51,7 +52,9 @@ public final class ManifestUpdate {
     private final TierManifest.Builder next;
     private final List<TierNode> nodes;
     private final List<ObjectKey> obsolete = new ArrayList<>();
+    private final List<ResumablePut> puts = new ArrayList<>();
     private boolean needsSweep;
+    private Written written; // null until the first attempt to write
 
     /**
      * @param names returns a higher name at each call
@@ -109,7 +112,7 @@ public final class ManifestUpdate {
     }
 
     /** Adds an object that begins at the manifest's end. */
-    public void add(ObjectUpload.Stored object) throws StoreException {
+    public void add(ObjectUpload.Stored object) {
         check(
                 object.node().getExtent().getFirstOffset() == next.getEnd().getOffset(),
                 "an object from offset %d does not continue the uploaded end %d",
@@ -142,7 +145,7 @@ public final class ManifestUpdate {
                 && (first >= PAGE_OBJECTS || nodes.get(first - 1).getPage());
     }
 
-    private void packLast() throws StoreException {
+    private void packLast() {
         List<TierNode> last = nodes.subList(nodes.size() - PAGE_OBJECTS, nodes.size());
         byte[] bytes = TierPage.newBuilder().addAllNodes(last).build().toByteArray();
         TierNode page =
@@ -152,14 +155,31 @@ public final class ManifestUpdate {
                         .setExtent(Extents.join(last.stream().map(TierNode::getExtent).toList()))
                         .setIndex(Extents.sectionOf(0, ByteBuffer.wrap(bytes)))
                         .build();
-        objects.store().put(objects.keyOf(page).toString(), Content.of(bytes));
-        var unused = objects.page(page);
+        puts.add(
+                new ResumablePut(
+                        objects.store(),
+                        objects.keyOf(page),
+                        Content.of(bytes),
+                        () -> objects.page(page)));
         last.clear();
         nodes.add(page);
     }
 
-    /** Stores the manifest, after all that it names (S2). */
+    /**
+     * Stores the manifest, after all that it names (S2). A call after a failure continues with the
+     * manifest of the first call.
+     */
     public Written write(TierTopic topic, long metadataIndex, long timeMs) throws StoreException {
+        if (written == null) {
+            written = finish(topic, metadataIndex, timeMs);
+        }
+        for (ResumablePut put : puts) {
+            put.run();
+        }
+        return written;
+    }
+
+    private Written finish(TierTopic topic, long metadataIndex, long timeMs) {
         ObjectName name = names.get();
         if (previous.hasName() && !ObjectKey.of(previous).name().tierId().equals(name.tierId())) {
             next.setInheritedEndOffset(previous.getEnd().getOffset());
@@ -172,6 +192,15 @@ public final class ManifestUpdate {
                         .clearNodes()
                         .addAllNodes(nodes)
                         .build();
-        return new Written(manifest, objects.put(manifest), List.copyOf(obsolete), needsSweep);
+        byte[] bytes = Manifests.encode(manifest);
+        Uploaded pointer =
+                Manifests.pointerTo(manifest, Manifests.checksumOf(ByteBuffer.wrap(bytes)));
+        puts.add(
+                new ResumablePut(
+                        objects.store(),
+                        ObjectKey.of(manifest),
+                        Content.of(bytes),
+                        () -> objects.manifest(pointer)));
+        return new Written(manifest, pointer, List.copyOf(obsolete), needsSweep);
     }
 }

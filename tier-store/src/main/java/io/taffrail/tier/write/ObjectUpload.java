@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.write;
 
+import com.google.protobuf.ByteString;
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.TierChunk;
 import io.taffrail.api.internal.v1.TierEnd;
 import io.taffrail.api.internal.v1.TierEpoch;
+import io.taffrail.api.internal.v1.TierExtent;
 import io.taffrail.api.internal.v1.TierFooter;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.logstore.LogExport;
@@ -15,7 +17,7 @@ import io.taffrail.model.tier.ObjectName;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.Extents;
 import io.taffrail.tier.store.Content;
-import java.io.ByteArrayInputStream;
+import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.SequenceInputStream;
@@ -26,7 +28,8 @@ import java.util.List;
 
 /**
  * Upload of committed entries as one data object (S1). Reads them twice, because the digest comes
- * before the bytes, and an object does not fit into memory. For one thread. Blocks.
+ * before the bytes, and an object does not fit into memory. It keeps no entries between two
+ * attempts. For one thread at a time. Blocks.
  */
 public final class ObjectUpload {
     /**
@@ -42,26 +45,59 @@ public final class ObjectUpload {
     /** Object that is in the store, and what a manifest says about it. */
     public record Stored(TierNode node, List<TierEpoch> epochs, TierEnd end) {}
 
-    private final PartitionLog log;
-    private final Plan plan;
-    private final ChunkReader reader;
-    private final MessageDigest digest = Content.newDigest();
-    private final ChunkScan scan;
+    /** Bytes after the entries, and the MD5 of the whole object. */
+    private record Trailer(ByteString bytes, ByteString md5) {}
 
-    /**
-     * @param isUrgent whether to work without pauses, which delays producers on a busy machine
-     */
-    public ObjectUpload(PartitionLog log, Plan plan, boolean isUrgent) {
+    private final PartitionLog log;
+    private final boolean isUrgent;
+    private final List<TierChunk> chunks;
+    private final Stored stored;
+    private final ResumablePut put;
+    private volatile boolean hasLostEntries;
+
+    private ObjectUpload(
+            PartitionLog log,
+            boolean isUrgent,
+            List<TierChunk> chunks,
+            Stored stored,
+            Trailer trailer,
+            PartitionObjects objects) {
         this.log = log;
-        this.plan = plan;
-        this.reader = new ChunkReader(log, isUrgent);
-        this.scan = new ChunkScan(log, reader, plan.aborted, digest);
+        this.isUrgent = isUrgent;
+        this.chunks = chunks;
+        this.stored = stored;
+        this.put =
+                new ResumablePut(
+                        objects.store(),
+                        objects.keyOf(stored.node),
+                        new Body(trailer),
+                        () -> objects.footer(stored.node));
     }
 
-    /** Stores the object, and reads its footer back. Call this once. */
-    public Stored run(PartitionObjects objects, ObjectName name) throws IOException {
-        scan.run(plan.fromOffset, plan.endOffset);
-        LogExport.Producers producers = new LogExport(log).producersAt(plan.endOffset);
+    /**
+     * Reads the first entries of a plan, as many as fit into {@code maxBytes}.
+     *
+     * @param isUrgent whether to work without pauses, which delays producers on a busy machine
+     */
+    static ObjectUpload scan(
+            PartitionLog log,
+            Plan plan,
+            long maxBytes,
+            boolean isUrgent,
+            PartitionObjects objects,
+            ObjectName name)
+            throws IOException {
+        MessageDigest digest = Content.newDigest();
+        ChunkScan scan = new ChunkScan(log, new ChunkReader(log, isUrgent), plan.aborted, digest);
+        scan.run(plan.fromOffset, plan.endOffset, maxBytes);
+        TierExtent extent = Extents.join(scan.chunks().stream().map(TierChunk::getExtent).toList());
+        long endOffset = extent.getEndOffset();
+        // A log begins again only at the end of a manifest (S8), which is the end of a plan.
+        LogExport.Producers producers =
+                endOffset < plan.endOffset
+                        ? new LogExport.Producers(
+                                LogExport.withoutProducers(endOffset).producers(), false)
+                        : new LogExport(log).producersAt(endOffset);
         ByteBuffer snapshot = producers.snapshot();
         byte[] footer =
                 TierFooter.newBuilder()
@@ -72,9 +108,7 @@ public final class ObjectUpload {
         TierNode node =
                 TierNode.newBuilder()
                         .setName(TierTranslator.toProto(name))
-                        .setExtent(
-                                Extents.join(
-                                        scan.chunks().stream().map(TierChunk::getExtent).toList()))
+                        .setExtent(extent)
                         .setIndex(
                                 Extents.sectionOf(
                                         scan.bytes() + snapshot.remaining(),
@@ -85,49 +119,66 @@ public final class ObjectUpload {
                         .put(snapshot)
                         .put(footer)
                         .array();
-        objects.store()
-                .put(objects.keyOf(node).toString(), new Body(trailer, digest.digest(trailer)));
-        var unused = objects.footer(node);
+
         OffsetAndEpoch proof = producers.inTransaction() ? plan.committed : scan.lastEntry();
-        return new Stored(
-                node,
-                scan.epochs(),
-                TierEnd.newBuilder()
-                        .setOffset(plan.endOffset)
-                        .setLastEpoch(scan.lastEntry().leaderEpoch())
-                        .setProofOffset(proof.offset())
-                        .setProofEpoch(proof.leaderEpoch())
-                        .build());
+        Stored stored =
+                new Stored(
+                        node,
+                        scan.epochs(),
+                        TierEnd.newBuilder()
+                                .setOffset(endOffset)
+                                .setLastEpoch(scan.lastEntry().leaderEpoch())
+                                .setProofOffset(proof.offset())
+                                .setProofEpoch(proof.leaderEpoch())
+                                .build());
+        return new ObjectUpload(
+                log,
+                isUrgent,
+                scan.chunks(),
+                stored,
+                new Trailer(
+                        ByteString.copyFrom(trailer), ByteString.copyFrom(digest.digest(trailer))),
+                objects);
+    }
+
+    /** Stores the object, and reads its footer back. May be called again after a failure. */
+    Stored store() throws StoreException {
+        put.run();
+        return stored;
+    }
+
+    /** Returns whether the log has failed to give the same entries again. */
+    boolean hasLostEntries() {
+        return hasLostEntries;
     }
 
     private final class Body implements Content {
-        private final byte[] trailer;
-        private final byte[] md5;
+        private final Trailer trailer;
 
-        Body(byte[] trailer, byte[] md5) {
+        Body(Trailer trailer) {
             this.trailer = trailer;
-            this.md5 = md5;
         }
 
         @Override
         public long bytes() {
-            return scan.bytes() + trailer.length;
+            return stored.node.getExtent().getBytes() + trailer.bytes.size();
         }
 
         @Override
         public byte[] md5() {
-            return md5.clone();
+            return trailer.md5.toByteArray();
         }
 
         @Override
         public InputStream open() {
-            return new SequenceInputStream(new Entries(), new ByteArrayInputStream(trailer));
+            return new SequenceInputStream(new Entries(), trailer.bytes.newInput());
         }
     }
 
     /** Second reading. It is checked too, because some stores ignore the digest. */
     private final class Entries extends InputStream {
-        private final Iterator<TierChunk> chunks = scan.chunks().iterator();
+        private final ChunkReader reader = new ChunkReader(log, isUrgent);
+        private final Iterator<TierChunk> unread = chunks.iterator();
         private ByteBuffer present = ByteBuffer.allocate(0);
 
         @Override
@@ -146,20 +197,29 @@ public final class ObjectUpload {
         }
 
         private boolean hasMore() throws IOException {
-            while (!present.hasRemaining() && chunks.hasNext()) {
-                TierChunk chunk = chunks.next();
-                present =
-                        reader.read(
-                                chunk.getExtent().getFirstOffset(),
-                                chunk.getExtent().getEndOffset(),
-                                chunk.getSection().getBytes());
-                if (!Extents.sectionOf(chunk.getSection().getPosition(), present)
-                        .equals(chunk.getSection())) {
-                    throw new IOException(
-                            "the log of " + log.partition() + " has changed during its upload");
+            while (!present.hasRemaining() && unread.hasNext()) {
+                try {
+                    present = entriesOf(unread.next());
+                } catch (IOException e) {
+                    hasLostEntries = true;
+                    throw e;
                 }
             }
             return present.hasRemaining();
+        }
+
+        private ByteBuffer entriesOf(TierChunk chunk) throws IOException {
+            ByteBuffer entries =
+                    reader.read(
+                            chunk.getExtent().getFirstOffset(),
+                            chunk.getExtent().getEndOffset(),
+                            chunk.getSection().getBytes());
+            if (!Extents.sectionOf(chunk.getSection().getPosition(), entries)
+                    .equals(chunk.getSection())) {
+                throw new IOException(
+                        "the log of " + log.partition() + " has changed during its upload");
+            }
+            return entries;
         }
     }
 }
