@@ -7,6 +7,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.DirectoryDescription;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionReassignment;
+import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.model.cluster.MoveHeadroom;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -24,10 +25,16 @@ final class TargetRoom {
     static List<String> warnings(Admin admin, List<PartitionReassignment> moves) {
         List<String> warnings = new ArrayList<>();
         try {
-            for (var target : incomingBytes(admin, moves).entrySet()) {
+            Map<Integer, Long> incoming = incomingBytes(admin, moves);
+            List<ReassignmentStatus> running =
+                    incoming.isEmpty()
+                            ? List.of()
+                            : TaffrailClient.await(admin.listReassignments(""));
+            for (var target : incoming.entrySet()) {
                 for (DirectoryDescription disk :
                         TaffrailClient.await(admin.describeBroker(target.getKey())).directories()) {
-                    warning(target.getKey(), disk, target.getValue()).ifPresent(warnings::add);
+                    warning(target.getKey(), disk, running, target.getValue())
+                            .ifPresent(warnings::add);
                 }
             }
         } catch (TaffrailException e) {
@@ -36,13 +43,20 @@ final class TargetRoom {
         return warnings;
     }
 
-    static Optional<String> warning(int brokerId, DirectoryDescription disk, long bytes) {
+    static Optional<String> warning(
+            int brokerId, DirectoryDescription disk, List<ReassignmentStatus> running, long bytes) {
+        // A move reports one sum for all its new replicas.
+        long copying =
+                running.stream()
+                        .filter(move -> move.addingBrokerIds().contains(brokerId))
+                        .mapToLong(
+                                move ->
+                                        move.remainingBytes().orElse(0)
+                                                / move.addingBrokerIds().size())
+                        .sum();
         long room =
-                Math.max(
-                        0,
-                        disk.freeBytes()
-                                - disk.reserveBytes()
-                                - MoveHeadroom.plannedBytes(disk.totalBytes()));
+                MoveHeadroom.limitBytes(
+                        disk.totalBytes(), disk.freeBytes() - disk.reserveBytes(), copying);
         return disk.totalBytes() == 0 || bytes <= room
                 ? Optional.empty()
                 : Optional.of(
@@ -80,10 +94,6 @@ final class TargetRoom {
         if (partition.replicas().stream().anyMatch(replica -> replica.brokerId() == brokerId)) {
             return 0;
         }
-        return partition.replicas().stream()
-                .flatMap(replica -> replica.progress().stream())
-                .flatMapToLong(progress -> progress.sizeBytes().stream())
-                .max()
-                .orElse(0);
+        return partition.sizeBytes().orElse(0);
     }
 }

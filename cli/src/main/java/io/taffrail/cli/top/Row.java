@@ -92,10 +92,7 @@ sealed interface Row {
         /** Returns the size of the leader's log; the sizes of other replicas are unknown. */
         @Override
         public OptionalLong logBytes() {
-            return state.replicas().stream()
-                    .flatMap(replica -> replica.progress().stream())
-                    .flatMapToLong(progress -> progress.sizeBytes().stream())
-                    .max();
+            return state.sizeBytes();
         }
 
         @Override

@@ -27,7 +27,7 @@ public record PartitionRow(PartitionDescription partition) {
     }
 
     public OptionalLong size() {
-        return progress().flatMapToLong(each -> each.sizeBytes().stream()).max();
+        return partition.sizeBytes();
     }
 
     public OptionalLong localStart() {

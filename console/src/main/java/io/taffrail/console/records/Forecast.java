@@ -112,10 +112,7 @@ public record Forecast(OptionalLong records, String sentence) {
             return OptionalLong.of(
                     partition.tier().get().remoteBytes() + partition.tier().get().pendingBytes());
         }
-        return partition.replicas().stream()
-                .flatMap(replica -> replica.progress().stream())
-                .flatMapToLong(progress -> progress.sizeBytes().stream())
-                .max();
+        return partition.sizeBytes();
     }
 
     private static String rule(Keeping before, Keeping after) {

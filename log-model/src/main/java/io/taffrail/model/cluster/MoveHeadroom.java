@@ -17,10 +17,14 @@ public final class MoveHeadroom {
     }
 
     /**
-     * Returns the space that a plan leaves at least. It is more, because logs grow while they move.
+     * Returns how much more a plan may copy to a disk. It leaves twice the headroom, because logs
+     * grow while they move.
+     *
+     * @param usableBytes free space above the reserve
+     * @param incomingBytes what moves in progress still have to copy to it
      */
-    public static long plannedBytes(long totalBytes) {
-        return 2 * bytes(totalBytes);
+    public static long limitBytes(long totalBytes, long usableBytes, long incomingBytes) {
+        return Math.max(0, usableBytes - incomingBytes - 2 * bytes(totalBytes));
     }
 
     /**

@@ -37,7 +37,7 @@ public record Sizes(Map<TopicId, Map<Integer, Long>> partitions, Map<Integer, Di
 
         /** Returns how much more fits at all, for replicas that have no better place. */
         long limitBytes() {
-            return Math.max(0, usableBytes - incomingBytes - MoveHeadroom.plannedBytes(totalBytes));
+            return MoveHeadroom.limitBytes(totalBytes, usableBytes, incomingBytes);
         }
 
         /**

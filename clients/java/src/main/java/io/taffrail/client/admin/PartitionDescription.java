@@ -4,6 +4,7 @@ package io.taffrail.client.admin;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * State of a partition in the cluster's metadata.
@@ -86,5 +87,15 @@ public record PartitionDescription(
      */
     public int targetReplicaCount() {
         return replicas.size() - removingBrokerIds.size();
+    }
+
+    /**
+     * Returns the size of the leader's log on its disk, or empty if the leader has not reported it.
+     */
+    public OptionalLong sizeBytes() {
+        return replicas.stream()
+                .flatMap(replica -> replica.progress().stream())
+                .flatMapToLong(progress -> progress.sizeBytes().stream())
+                .max();
     }
 }
