@@ -37,7 +37,7 @@ final class YamlSource {
             try (YAMLParser parser = new YAMLFactory().createParser(text)) {
                 YamlSource source = new YamlSource(file, parser, problems);
                 source.readDocument();
-                return source.given;
+                return RelativePaths.resolve(file, source.given);
             }
         } catch (NoSuchFileException e) {
             problems.add(file + " does not exist");

@@ -3,6 +3,7 @@ package io.taffrail.broker.node;
 
 import io.taffrail.broker.config.ConfigException;
 import io.taffrail.broker.config.NodeConfig;
+import io.taffrail.broker.config.RelativePaths;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -51,7 +53,7 @@ public final class Server {
             KafkaPort.Starter kafka,
             CompletableFuture<Integer> ending) {
         return load(configFile, sets, environment)
-                .map(config -> run(config, kafka, ending, node -> {}))
+                .map(config -> run(config, configFile, kafka, ending, node -> {}))
                 .orElse(EXIT_USAGE);
     }
 
@@ -67,7 +69,8 @@ public final class Server {
             Consumer<Node> started) {
         Optional<NodeConfig> config = load(Optional.empty(), sets, Map.of());
         Logging.hideBelowWarnings();
-        return config.map(valid -> run(valid, kafka, ending, started)).orElse(EXIT_USAGE);
+        return config.map(valid -> run(valid, Optional.empty(), kafka, ending, started))
+                .orElse(EXIT_USAGE);
     }
 
     /** Prepares the process for a configuration. Prints the errors of an invalid one. */
@@ -82,11 +85,13 @@ public final class Server {
             return Optional.empty();
         }
         Logging.configure(config.logFormat());
+        RelativePaths.warnings(config.settings(), configFile).forEach(LOG::warn);
         return Optional.of(config);
     }
 
     private static int run(
             NodeConfig config,
+            Optional<Path> configFile,
             KafkaPort.Starter kafka,
             CompletableFuture<Integer> ending,
             Consumer<Node> started) {
@@ -118,7 +123,12 @@ public final class Server {
             }
             return exitCode;
         } catch (NodeStartException e) {
-            System.err.println("taffrail: the node cannot start: " + e.getMessage());
+            System.err.println(
+                    "taffrail: the node cannot start: "
+                            + e.getMessage()
+                            + RelativePaths.missing(config.settings(), configFile).stream()
+                                    .map(note -> ". " + note)
+                                    .collect(Collectors.joining()));
             return EXIT_FAILED;
         }
     }

@@ -20,6 +20,9 @@ final class ConfigurationPage {
             3. the YAML file that `--config` names: `node.id: 3`, or `id: 3` below `node:`. A list may be a YAML list;
             4. the default in the tables below.
 
+            A relative path starts at the working directory. A certificate, key, key set or token file that the YAML file names may also
+            be relative to that file; the working directory is tried first. Write full paths for `data.dir`, `audit.file` and `tier.store`.
+
             In all of these, `~/` at the start of a path means the home folder. Sizes, rates and durations take the
             [units of the command line](commands.md#units), such as `512MiB` or `7d`.
 
