@@ -159,7 +159,10 @@ final class AuditLog implements AutoCloseable {
         String why =
                 String.valueOf(root.getMessage()).startsWith("not an SSL")
                         ? "not TLS"
-                        : root.toString();
+                        : AuditedTrust.refusedIn(cause)
+                                        .map(shown -> shown + " is refused: ")
+                                        .orElse("")
+                                + root;
         refused(
                 new Subject(Caller.ANONYMOUS, address, port + " handshake"),
                 Caller.unknown(why).failure());

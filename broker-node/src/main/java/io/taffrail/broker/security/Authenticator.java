@@ -64,7 +64,11 @@ final class Authenticator implements AutoCloseable {
         }
         Instant expiry = certificate.getNotAfter().toInstant();
         if (expiry.toEpochMilli() < clock.wallMs()) { // a resumed session is not checked by TLS
-            throw Caller.unknown("the client certificate expired at " + expiry);
+            throw Caller.unknown(
+                    "the client certificate expired at "
+                            + expiry
+                            + "; its subject is "
+                            + certificate.getSubjectX500Principal());
         }
         return new Caller(
                 config.mapping()
@@ -104,6 +108,10 @@ final class Authenticator implements AutoCloseable {
                                     }
                                 });
         return caller;
+    }
+
+    boolean cannotFetchKeys() {
+        return tokens.filter(TokenVerifier::cannotFetchKeys).isPresent();
     }
 
     /** Starts to fetch the issuer's keys if they are old. Call this regularly. */

@@ -41,6 +41,7 @@ final class Gate implements ApiSecurity {
     private final Accounts accounts;
     private final Connections connections;
     private final AuditLog audit;
+    private final ExpiringCertificates expiring;
     private final Set<CheckedCall<?, ?>> open = ConcurrentHashMap.newKeySet();
 
     Gate(
@@ -48,7 +49,9 @@ final class Gate implements ApiSecurity {
             Authenticator authenticator,
             Accounts accounts,
             Connections connections,
-            AuditLog audit) {
+            AuditLog audit,
+            ExpiringCertificates expiring) {
+        this.expiring = expiring;
         this.tls = tls;
         this.authenticator = authenticator;
         this.accounts = accounts;
@@ -71,6 +74,12 @@ final class Gate implements ApiSecurity {
         var unused =
                 authenticator
                         .identify(session, null)
+                        .whenComplete(
+                                (caller, refusal) -> {
+                                    if (caller == null || !accounts.isNode(caller)) {
+                                        expiring.onHandshake(session);
+                                    }
+                                })
                         .thenRun(attributes.get(Connections.KEY)::keepOpen);
     }
 

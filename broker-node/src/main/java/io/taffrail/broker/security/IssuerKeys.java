@@ -4,9 +4,8 @@ package io.taffrail.broker.security;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
 import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.JWKSet;
-import com.nimbusds.jose.util.DefaultResourceRetriever;
 import com.nimbusds.jose.util.JSONObjectUtils;
-import com.nimbusds.jose.util.ResourceRetriever;
+import io.taffrail.api.transport.HttpDocument;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.model.Clock;
@@ -21,7 +20,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import javax.net.ssl.SSLSocketFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IssuerKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(IssuerKeys.class);
-    private static final int TIMEOUT_MS = 3_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(3);
     private static final int MAX_BYTES = 1 << 20;
 
     /** Limit of fetches for tokens, because any caller can invent key ids. */
@@ -53,6 +51,8 @@ final class IssuerKeys implements AutoCloseable {
     private long attemptedNanos;
     private CompletableFuture<Boolean> fetching = CompletableFuture.completedFuture(false);
     private String warned = ""; // on the fetcher's thread
+    private long warnedNanos; // on the fetcher's thread
+    private volatile boolean failing;
 
     /**
      * Reads the configured files.
@@ -66,7 +66,7 @@ final class IssuerKeys implements AutoCloseable {
         // Due at once, so that the first clients after a restart do not wait for the issuer.
         this.fetchedNanos = clock.nanoTime() - (isFile(config) ? 0 : MAX_AGE.toNanos());
         this.attemptedNanos = fetchedNanos;
-        var unused = retriever(config);
+        var unused = document(config);
         if (isFile(config)) {
             keys = fetch();
         }
@@ -74,6 +74,11 @@ final class IssuerKeys implements AutoCloseable {
 
     synchronized JWKSet known() {
         return hasPassed(OUTAGE, fetchedNanos) ? new JWKSet() : keys;
+    }
+
+    /** Returns whether the last fetch has failed. */
+    boolean isFailing() {
+        return failing;
     }
 
     private boolean hasPassed(Duration time, long sinceNanos) {
@@ -106,11 +111,17 @@ final class IssuerKeys implements AutoCloseable {
     private boolean fetchOrWarn() {
         try {
             replace(fetch());
+            failing = false;
             return true;
         } catch (IOException | RuntimeException e) {
-            warnIfNew(
-                    "cannot fetch jwt.keys from %s, so tokens with new keys are refused: %s"
-                            .formatted(config.keys(), e));
+            // An error page may differ each time, for example by the id of the request.
+            if (!failing || hasPassed(RETRY, warnedNanos)) {
+                warnedNanos = clock.nanoTime();
+                warnIfNew(
+                        "cannot fetch jwt.keys from %s, so tokens with new keys are refused: %s"
+                                .formatted(config.keys(), e));
+            }
+            failing = true;
             return false;
         }
     }
@@ -132,7 +143,7 @@ final class IssuerKeys implements AutoCloseable {
         String text =
                 isFile(config)
                         ? SecretFile.text(Path.of(config.keys()))
-                        : retriever(config).retrieveResource(config.keys().toURL()).getContent();
+                        : document(config).read(PATIENCE, MAX_BYTES);
         try {
             return parse(text);
         } catch (ParseException e) {
@@ -172,19 +183,17 @@ final class IssuerKeys implements AutoCloseable {
         return config.keys().getScheme().equals("file");
     }
 
-    private static ResourceRetriever retriever(SecurityConfig.Tokens config) throws IOException {
-        SSLSocketFactory sockets =
+    private static HttpDocument document(SecurityConfig.Tokens config) throws IOException {
+        return new HttpDocument(
+                config.keys(),
                 config.fetchCa().isEmpty()
-                        ? null
-                        : TlsContexts.jdk(Optional.empty(), TlsContexts.trust(config.fetchCa()))
-                                .getSocketFactory();
-        DefaultResourceRetriever retriever =
-                new DefaultResourceRetriever(TIMEOUT_MS, TIMEOUT_MS, MAX_BYTES, true, sockets);
-        if (config.fetchToken().isPresent()) {
-            retriever.setHeaders(
-                    Map.of("Authorization", List.of(SecretFile.bearer(config.fetchToken().get()))));
-        }
-        return retriever;
+                        ? Optional.empty()
+                        : Optional.of(
+                                TlsContexts.jdk(
+                                        Optional.empty(), TlsContexts.trust(config.fetchCa()))),
+                config.fetchToken().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(SecretFile.bearer(config.fetchToken().get())));
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.slf4j.Logger;
@@ -49,7 +50,7 @@ public final class NodeSecurity implements AutoCloseable {
     private final Accounts accounts;
     private final AuditLog audit;
     private final Gate gate;
-    private String reloadProblem = ""; // on the thread that reloads
+    private volatile String reloadProblem = "";
 
     /**
      * Reads the configured files.
@@ -75,16 +76,32 @@ public final class NodeSecurity implements AutoCloseable {
         accounts = new Accounts(config, metadata, clock, registry, memory.securityCacheBytes());
         audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
+        ExpiringCertificates expiring = new ExpiringCertificates(clock);
         gate =
                 new Gate(
                         tls,
                         authenticator,
                         accounts,
                         new Connections(clock, registry, memory.securityCacheBytes(), proxies),
-                        audit);
+                        audit,
+                        expiring);
+        Gauge.builder("taffrail.tls.client.certificates.expiring", expiring::count)
+                .description("Subjects of clients whose certificates expire soon")
+                .register(registry);
+        watchReload(registry, "tls", () -> !reloadProblem.isEmpty());
+        watchReload(registry, "jwt.keys", authenticator::cannotFetchKeys);
         Gauge.builder("taffrail.tls.certificate.expiry", () -> tls.get().expiry().getEpochSecond())
                 .baseUnit("seconds")
                 .description("Unix time at which the certificate in use expires")
+                .register(registry);
+    }
+
+    private static void watchReload(
+            MeterRegistry registry, String source, BooleanSupplier failing) {
+        Gauge.builder("taffrail.security.reload.failing", () -> failing.getAsBoolean() ? 1 : 0)
+                .tag("source", source)
+                .description(
+                        "1 while the node cannot load its changed TLS files or the issuer's keys")
                 .register(registry);
     }
 

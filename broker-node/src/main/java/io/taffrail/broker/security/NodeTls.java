@@ -44,7 +44,7 @@ record NodeTls(
      */
     static NodeTls load(SecurityConfig config) throws IOException {
         TlsIdentity own = TlsIdentity.read(config.certificate(), config.key());
-        X509TrustManager clients = TlsContexts.trust(Optional.of(config.ca()));
+        X509TrustManager clients = new AuditedTrust(TlsContexts.trust(Optional.of(config.ca())));
         NodeTrust nodes = new NodeTrust(clients, config);
         try {
             nodes.checkServerTrusted(own.chain(), "UNKNOWN");

@@ -214,6 +214,10 @@ final class TokenVerifier implements AutoCloseable {
         }
     }
 
+    boolean cannotFetchKeys() {
+        return keys.isFailing();
+    }
+
     void refreshOldKeys() {
         keys.refreshIfOld();
     }

@@ -190,6 +190,7 @@ class AuthenticatorTest {
         assertThat(outcome(claims(), newKey("next"))).startsWith("OVERLOADED");
 
         assertThat(warnings.list.toString()).contains("WARN", "no JSON Web Key Set");
+        assertThat(authenticator.cannotFetchKeys()).isTrue();
         assertThat(outcome(claims(), key)).isEqualTo("token:s");
     }
 

@@ -178,11 +178,33 @@ class CertificatesIT {
         }
     }
 
+    @Test
+    void namesClientsWhoseCertificatesExpire() throws Exception {
+        String metric = "taffrail_tls_client_certificates_expiring";
+        double before = node.metric(metric);
+
+        connect(until("soon", Instant.now().plusSeconds(600), "public.pem"), node.api()).close();
+        SSLContext expired = until("late", Instant.now().minusSeconds(600), "public.pem");
+        assertThatThrownBy(() -> connect(expired, node.api()).close())
+                .isInstanceOf(IOException.class);
+
+        Deadline.await(
+                "the log names both",
+                () ->
+                        node.log().contains("CN=soon expires at")
+                                && node.log().contains("the certificate of CN=late (issuer CN=ca"));
+        assertThat(node.metric(metric)).isEqualTo(before + 1);
+    }
+
     private static SSLContext nodeUntil(Instant expiry) throws Exception {
+        return until("node", expiry, "ca.pem");
+    }
+
+    private static SSLContext until(String name, Instant expiry, String trusted) throws Exception {
         Path file =
-                Issued.named("node").until(expiry).by(authority).write(folder.resolve("brief.pem"));
+                Issued.named(name).until(expiry).by(authority).write(folder.resolve("brief.pem"));
         return SecuredNode.tls(
-                Credentials.NONE.withCa(folder.resolve("ca.pem")).withCertificate(file, file));
+                Credentials.NONE.withCa(folder.resolve(trusted)).withCertificate(file, file));
     }
 
     @Test

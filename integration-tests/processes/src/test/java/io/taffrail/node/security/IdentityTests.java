@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.ManagedChannel;
+import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.cli.node.DevAuthority;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Consumer;
@@ -26,6 +27,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -101,6 +103,34 @@ public abstract class IdentityTests {
         Calls.audited(node, "API handshake");
     }
 
+    @Test
+    void theAuditLineNamesARefusedCertificate(@TempDir Path folder) throws Exception {
+        // A client of the JDK shows only a certificate whose issuer has a name that the node
+        // accepts.
+        String issuer =
+                TlsContexts.trust(node.own().tlsCa())
+                        .getAcceptedIssuers()[0]
+                        .getSubjectX500Principal()
+                        .getName();
+        Path file =
+                Issued.named("stranger")
+                        .by(Issued.named(issuer.substring("CN=".length())).authority().selfSigned())
+                        .write(folder.resolve("both.pem"));
+        SSLContext tls = SecuredNode.tls(node.anonymous().withCertificate(file, file));
+
+        assertThatThrownBy(
+                        () ->
+                                RudeConnection.open(
+                                                tls,
+                                                node.process().api().port(),
+                                                InetAddress.getLoopbackAddress())
+                                        .close())
+                .isInstanceOf(IOException.class);
+
+        assertThat(Calls.audited(node, "API handshake", "CN=stranger").get("principal").asText())
+                .isEqualTo("anonymous");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
     void speaksBothVersions(String version) throws IOException {
@@ -123,6 +153,12 @@ public abstract class IdentityTests {
         Deadline.await(
                 "the node warns",
                 () -> node.process().log().contains("keeping the earlier TLS files"));
+        Deadline.await(
+                "the metric shows it",
+                () ->
+                        Calls.get(node, node.own(), "/metrics")
+                                .body()
+                                .contains("taffrail_security_reload_failing{source=\"tls\"} 1"));
         assertThat(shownAt(node.process().api(), node.anonymous())).isEqualTo(before);
 
         node.authority().issueNode("node");
