@@ -10,6 +10,7 @@
   </appender>
   <!-- Only Main turns it off, because applications with lib/* on their class path get this file too. -->
   <logger name="io.taffrail.client.health" level="${io.taffrail.cli.healthLevel:-WARN}"/>
+  <logger name="io.taffrail.client.health.environment" level="WARN"/>
   <root level="WARN">
     <appender-ref ref="stderr"/>
   </root>

@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 import java.util.logging.LogManager;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.ParseResult;
 
 /** Entry point of the {@code taffrail} command. */
 public final class Main {
@@ -80,7 +81,21 @@ public final class Main {
                 .setParameterExceptionHandler(failures)
                 .setExecutionExceptionHandler(failures)
                 .setCaseInsensitiveEnumValuesAllowed(true)
+                .setExecutionStrategy(parsed -> execute(parsed, streams.err()))
                 .execute(args);
+    }
+
+    private static int execute(ParseResult parsed, StandardError err) {
+        Integer helped = CommandLine.executeHelpRequest(parsed);
+        if (helped != null) {
+            return helped;
+        }
+        GivenOptions given = new GivenOptions(parsed);
+        if (given.isEmptyList("--partition")) { // the command would change all partitions
+            throw given.wrong("--partition names no partition");
+        }
+        OptionWarnings.of(given).forEach(err::warn);
+        return new CommandLine.RunLast().execute(parsed);
     }
 
     /**

@@ -29,6 +29,11 @@ public final class PointInTime {
 
     private PointInTime() {}
 
+    /** Returns whether milliseconds since 1970 look like seconds, or like microseconds or less. */
+    public static boolean suggestsAnotherUnit(long millis) {
+        return (millis >= LEAST_SECONDS && millis < LEAST_MILLIS) || millis >= TOO_LARGE_MILLIS;
+    }
+
     /**
      * Returns the milliseconds since 1970. The size of a number decides its unit, because {@code
      * date +%s} prints seconds. Read as milliseconds, these would all be in January 1970.

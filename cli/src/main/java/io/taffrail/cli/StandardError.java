@@ -24,6 +24,11 @@ public final class StandardError {
         target.println(PlainText.line(message));
     }
 
+    /** Prints a line about something that does not stop the command. */
+    public void warn(String message) {
+        println("warning: " + message);
+    }
+
     void printStackTrace(Throwable thrown) {
         StringWriter trace = new StringWriter();
         thrown.printStackTrace(new PrintWriter(trace));

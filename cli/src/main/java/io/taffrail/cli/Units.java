@@ -45,7 +45,11 @@ public final class Units {
     public static final class Rate implements ITypeConverter<Long> {
         @Override
         public Long convert(String text) {
-            return parse(Quantity.PER_SECOND, text);
+            long rate = parse(Quantity.PER_SECOND, text);
+            if (rate < 0) {
+                throw wrong(text, "at least 0");
+            }
+            return rate;
         }
     }
 

@@ -6,9 +6,15 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.Quota;
 import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /** Sender of changes to rules and quotas. */
 final class AccessChanges {
@@ -24,7 +30,12 @@ final class AccessChanges {
      * Sends a change and prints the answer if the output is JSON. Returns whether it had an effect.
      */
     boolean send(AccessChange change, OutputOption output) throws IOException {
-        Reply<Boolean> changed = connection.ask(admin -> admin.access().alter(change));
+        Reply<Boolean> changed =
+                ask(
+                        admin -> admin.access().alter(change),
+                        change.quotas().stream()
+                                .filter(quota -> !quota.equals(Quota.none(quota.principal())))
+                                .toList());
         if (output.json()) {
             try {
                 ProtoJson.print(streams.out(), changed);
@@ -33,5 +44,15 @@ final class AccessChanges {
             }
         }
         return changed.value();
+    }
+
+    /** Makes a call, and then warns if the cluster does not enforce its rules or these quotas. */
+    <T> T ask(Function<RemoteAdmin, CompletableFuture<T>> call, List<Quota> quotas) {
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            T answer = TaffrailClient.await(call.apply(admin));
+            Enforcement.warnings(admin, quotas).forEach(streams.err()::warn);
+            return answer;
+        }
     }
 }

@@ -40,7 +40,7 @@ public final class AclCommand {
 
     @Command(name = "list", description = "List the rules, sorted by principal.")
     void list(@Mixin OutputOption output) throws IOException {
-        List<Reply<AccessRule>> rules = connection.ask(admin -> admin.access().rules());
+        List<Reply<AccessRule>> rules = changes.ask(admin -> admin.access().rules(), List.of());
         if (output.json()) {
             ProtoJson.print(streams.out(), rules);
             return;
@@ -56,6 +56,9 @@ public final class AclCommand {
             description = "Show your own principal, and the rules that apply to it.")
     void whoami(@Mixin OutputOption output) throws IOException {
         Reply<Caller> reply = connection.ask(admin -> admin.access().caller());
+        if (!reply.value().enforced()) {
+            streams.err().warn(Enforcement.WITHOUT_TLS);
+        }
         if (output.json()) {
             ProtoJson.print(streams.out(), reply);
             return;
@@ -107,9 +110,7 @@ public final class AclCommand {
             streams.out().write((PlainText.line(sentence(check)) + "\n").getBytes(UTF_8));
         }
         if (!check.enforced()) {
-            streams.err()
-                    .println(
-                            "warning: the broker does not enforce TLS, so callers without it may do everything");
+            streams.err().warn(Enforcement.WITHOUT_TLS);
         }
         return check.allowed() ? ExitCode.OK : ExitCode.SOFTWARE;
     }

@@ -29,12 +29,12 @@ import picocli.CommandLine.Spec;
         description = "Show and change the rates that each principal may use on each broker.")
 public final class QuotaCommand {
     private final Streams streams;
-    private final Connection connection;
+
     private final AccessChanges changes;
 
     public QuotaCommand(Streams streams, Connection connection) {
         this.streams = streams;
-        this.connection = connection;
+
         this.changes = new AccessChanges(streams, connection);
     }
 
@@ -83,7 +83,7 @@ public final class QuotaCommand {
 
     @Command(name = "list", description = "List the quotas, sorted by principal. 0 means no limit.")
     void list(@Mixin OutputOption output) throws IOException {
-        List<Reply<Quota>> quotas = connection.ask(admin -> admin.access().quotas());
+        List<Reply<Quota>> quotas = changes.ask(admin -> admin.access().quotas(), List.of());
         if (output.json()) {
             ProtoJson.print(streams.out(), quotas);
             return;

@@ -2,6 +2,7 @@
 package io.taffrail.cli.apply;
 
 import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.PartitionDescription;
@@ -88,7 +89,7 @@ final class Difference {
                             at.line(),
                             wanted.name(),
                             wanted.over(QueueSettings.of(wanted.topic())),
-                            wanted.start(),
+                            wanted.start().orElse(StartFrom.earliest()),
                             awaitsTopic));
         }
         QueueSettings from = present.get();

@@ -15,7 +15,8 @@ record Wanted(
         List<At<Topic>> topics,
         List<At<Queue>> queues,
         List<At<AccessRule>> rules,
-        List<At<Quota>> quotas) {
+        List<At<Quota>> quotas,
+        List<At<String>> warnings) {
     /**
      * Queue, of which only the named parts count.
      *
@@ -27,7 +28,7 @@ record Wanted(
             String topic,
             Optional<String> deadTopic,
             Optional<Boolean> ordered,
-            StartFrom start,
+            Optional<StartFrom> start,
             List<UnaryOperator<QueueSettings>> changes) {
         /** Returns settings with the named parts. The topic is not among them. */
         QueueSettings over(QueueSettings base) {

@@ -48,11 +48,15 @@ final class WantedFile {
         for (Element each : file.items("rules")) {
             rules.add(new At<>(each.line(), rule(each)));
         }
+        List<At<String>> warnings = new ArrayList<>();
         List<At<Quota>> quotas = new ArrayList<>();
         for (var each : file.entries("quotas").entrySet()) {
-            quotas.add(new At<>(each.getValue().line(), quota(each.getKey(), each.getValue())));
+            quotas.add(
+                    new At<>(
+                            each.getValue().line(),
+                            quota(each.getKey(), each.getValue(), warnings)));
         }
-        return new Wanted(topics, queues, rules, quotas);
+        return new Wanted(topics, queues, rules, quotas, warnings);
     }
 
     private static Wanted.Topic topic(String name, Element topic) throws Mistake {
@@ -89,7 +93,7 @@ final class WantedFile {
                 fields.required("topic").text(),
                 optional(fields, "deadTopic", text -> text),
                 optional(fields, "ordered", WantedFile::flag),
-                optional(fields, "from", WantedFile::start).orElse(StartFrom.earliest()),
+                optional(fields, "from", WantedFile::start),
                 changes);
     }
 
@@ -159,11 +163,12 @@ final class WantedFile {
                 .get(0);
     }
 
-    private static Quota quota(String principal, Element quota) throws Mistake {
+    private static Quota quota(String principal, Element quota, List<At<String>> warnings)
+            throws Mistake {
         Fields fields = quota.fields("bytesIn", "bytesOut", "requests");
-        long bytesIn = rate(fields.optional("bytesIn"), Quantity.BYTES_PER_SECOND);
-        long bytesOut = rate(fields.optional("bytesOut"), Quantity.BYTES_PER_SECOND);
-        long requests = rate(fields.optional("requests"), Quantity.PER_SECOND);
+        long bytesIn = rate(fields.optional("bytesIn"), Quantity.BYTES_PER_SECOND, warnings);
+        long bytesOut = rate(fields.optional("bytesOut"), Quantity.BYTES_PER_SECOND, warnings);
+        long requests = rate(fields.optional("requests"), Quantity.PER_SECOND, warnings);
         if (bytesIn == 0 && bytesOut == 0 && requests == 0) {
             throw quota.mistake(
                     "set bytesIn, bytesOut or requests. Only 'taffrail quota remove' removes a quota");
@@ -181,8 +186,20 @@ final class WantedFile {
                 .get(0);
     }
 
-    private static long rate(Optional<Element> given, Quantity unit) throws Mistake {
-        return given.isEmpty() ? 0 : given.get().as(unit::parse);
+    private static long rate(Optional<Element> given, Quantity unit, List<At<String>> warnings)
+            throws Mistake {
+        if (given.isEmpty()) {
+            return 0;
+        }
+        Element field = given.get();
+        long rate = field.as(unit::parse);
+        if (rate < 0) {
+            throw field.mistake("a rate must not be negative");
+        }
+        if (rate == 0) {
+            warnings.add(new At<>(field.line(), field.path() + " is 0, which means no limit"));
+        }
+        return rate;
     }
 
     private static AccessChange matchable(AccessChange change) {

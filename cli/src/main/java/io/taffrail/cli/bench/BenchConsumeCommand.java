@@ -101,6 +101,9 @@ final class BenchConsumeCommand implements Callable<Integer> {
     }
 
     private void count(ConsumerRecord record) {
+        if (records == most) {
+            return;
+        }
         records++;
         bytes += record.value() == null ? 0 : record.value().length;
     }

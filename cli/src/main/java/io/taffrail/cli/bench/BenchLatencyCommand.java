@@ -14,6 +14,7 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -102,8 +103,9 @@ final class BenchLatencyCommand implements Callable<Integer> {
         int recordBytes = options.recordBytes(StampedValues.STAMP_BYTES);
         // Reject wrong options before the topic is created.
         ProducerSettings settings = options.settings();
+        NewTopic wanted = topic.newTopic();
         try (TaffrailClient client = connection.open()) {
-            List<PartitionRef> partitions = topic.findOrMake(client.admin());
+            List<PartitionRef> partitions = topic.findOrMake(client.admin(), wanted, streams.err());
             try (Producer producer = client.newProducer(settings);
                     Consumer consumer = client.newConsumer()) {
                 consumer.endOffsets(partitions)

@@ -11,6 +11,7 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
 import java.io.IOException;
 import java.util.Locale;
 import java.util.Map;
@@ -73,8 +74,9 @@ final class BenchProduceCommand implements Callable<Integer> {
         long count = count(recordBytes);
         // Reject wrong options before the topic is created.
         ProducerSettings settings = options.settings();
+        NewTopic wanted = topic.newTopic();
         try (TaffrailClient client = connection.open()) {
-            int partitions = topic.findOrMake(client.admin()).size();
+            int partitions = topic.findOrMake(client.admin(), wanted, streams.err()).size();
             try (Producer producer = client.newProducer(settings)) {
                 Figures figures = measure(producer, count, recordBytes, partitions);
                 output.show(figures, streams.out());
@@ -95,7 +97,10 @@ final class BenchProduceCommand implements Callable<Integer> {
             count = bytes / Math.max(1, recordBytes);
         }
         if (count < 1) {
-            throw new ParameterException(spec.commandLine(), "there must be at least one record");
+            throw new ParameterException(
+                    spec.commandLine(),
+                    (records != null ? "--records" : "--bytes")
+                            + " must allow at least one record");
         }
         return count;
     }

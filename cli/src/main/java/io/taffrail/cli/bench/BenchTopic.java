@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.StandardError;
 import io.taffrail.cli.topic.TopicName;
+import io.taffrail.cli.topic.TopicWarnings;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
@@ -52,13 +54,14 @@ final class BenchTopic {
     }
 
     /** Creates the topic if it does not exist, and returns its partitions. */
-    List<PartitionRef> findOrMake(Admin admin) {
+    List<PartitionRef> findOrMake(Admin admin, NewTopic wanted, StandardError err) {
         try {
-            TaffrailClient.await(admin.createTopic(newTopic()));
+            TaffrailClient.await(admin.createTopic(wanted));
         } catch (TaffrailException e) {
             if (!e.is(LogError.TOPIC_EXISTS)) {
                 throw e;
             }
+            TopicWarnings.ofExisting(admin, wanted).forEach(err::warn);
         }
         return find(admin);
     }
@@ -69,7 +72,7 @@ final class BenchTopic {
         return IntStream.range(0, count).mapToObj(p -> PartitionRef.of(topic, p)).toList();
     }
 
-    private NewTopic newTopic() {
+    NewTopic newTopic() {
         NewTopic made = NewTopic.named(topic);
         if (partitions != null) {
             made = made.withPartitionCount(requirePositive("--partitions", partitions));

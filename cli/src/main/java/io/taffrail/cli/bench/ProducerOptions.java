@@ -84,7 +84,10 @@ final class ProducerOptions {
                     .withLinger(Duration.ofMillis(lingerMs))
                     .withCompression(compression);
         } catch (IllegalArgumentException e) {
-            throw new ParameterException(spec.commandLine(), e.getMessage());
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--batch-bytes %d with --linger-ms %d: %s"
+                            .formatted(batchBytes, lingerMs, e.getMessage()));
         }
     }
 

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.api.transport.HttpDocument;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalDouble;
@@ -16,6 +14,7 @@ import picocli.CommandLine.Option;
 /** CPU time of the server's process: the options that name it, and the code that reads it. */
 final class ServerCpu {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
+    private static final int MAX_PAGE_BYTES = 256 << 20;
 
     @Option(
             names = "--metrics",
@@ -37,7 +36,7 @@ final class ServerCpu {
      *
      * @throws CommandFailedException if the CPU time cannot be read
      */
-    OptionalDouble seconds() throws IOException, InterruptedException {
+    OptionalDouble seconds() throws IOException {
         if (metrics != null) {
             return OptionalDouble.of(fromMetrics());
         }
@@ -48,8 +47,7 @@ final class ServerCpu {
      * Returns the CPU seconds since {@code before}, or empty if they are unknown. Reports an error
      * instead of throwing it, because the measurement itself has succeeded.
      */
-    OptionalDouble since(OptionalDouble before, Streams streams)
-            throws IOException, InterruptedException {
+    OptionalDouble since(OptionalDouble before, Streams streams) throws IOException {
         if (before.isEmpty()) {
             return OptionalDouble.empty();
         }
@@ -73,15 +71,12 @@ final class ServerCpu {
         return used.get().toNanos() / 1e9;
     }
 
-    private double fromMetrics() throws IOException, InterruptedException {
+    private double fromMetrics() throws IOException {
         String page;
         try {
             page =
-                    HttpClient.newHttpClient()
-                            .send(
-                                    HttpRequest.newBuilder(metrics).timeout(PATIENCE).build(),
-                                    HttpResponse.BodyHandlers.ofString())
-                            .body();
+                    new HttpDocument(metrics, Optional.empty(), Optional.empty())
+                            .read(PATIENCE, MAX_PAGE_BYTES);
         } catch (IOException | IllegalArgumentException e) {
             throw new CommandFailedException(
                     "--metrics " + metrics + " cannot be read: " + e.getMessage(), e);

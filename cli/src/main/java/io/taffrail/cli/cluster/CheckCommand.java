@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OptionalAnswer;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
@@ -19,13 +20,10 @@ import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.LogError;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -43,7 +41,6 @@ import picocli.CommandLine.Spec;
                     + " cluster has too, such as of a topic with one replica, are only warnings."
         })
 final class CheckCommand implements Callable<Integer> {
-    private static final Duration QUORUM_AT_MOST = Duration.ofSeconds(5);
 
     private final Streams streams;
     private final Connection connection;
@@ -151,26 +148,10 @@ final class CheckCommand implements Callable<Integer> {
         json.writeArray(texts.toArray(String[]::new), 0, texts.size());
     }
 
-    /** Returns the controllers' state, or empty if no controller is active. */
+    /** Returns the controllers' state, or empty if no active controller answers in time. */
     private static Optional<QuorumDescription> quorum(ClusterDescription cluster, Admin admin) {
         return cluster.activeControllerId().isPresent()
-                ? quorum(admin.describeQuorum(), QUORUM_AT_MOST)
+                ? OptionalAnswer.of(admin.describeQuorum())
                 : Optional.empty();
-    }
-
-    /**
-     * Returns the controllers' state, or empty if no active controller answers in time. The client
-     * would retry for much longer, for example while the controllers' disks hang.
-     */
-    static Optional<QuorumDescription> quorum(
-            CompletableFuture<QuorumDescription> answer, Duration atMost) {
-        try {
-            return TaffrailClient.await(
-                    answer.thenApply(Optional::of)
-                            .completeOnTimeout(
-                                    Optional.empty(), atMost.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (TaffrailException e) {
-            return Optional.empty();
-        }
     }
 }

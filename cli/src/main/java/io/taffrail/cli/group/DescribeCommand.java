@@ -24,6 +24,7 @@ import picocli.CommandLine.Parameters;
                     + " LAG TIME is the age of the first of them. Both"
                     + " are ? if the partition's leader does not answer."
                     + " Where the group has no position yet, OFFSET is - and all records count."
+                    + " LAG counts offsets, so it can include compacted and aborted records, and the markers of transactions."
         })
 final class DescribeCommand implements Callable<Integer> {
     private final Streams streams;

@@ -30,6 +30,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /** {@code taffrail log append}: its options. {@link AppendLines} does the work. */
@@ -161,12 +162,24 @@ final class AppendCommand implements Callable<Integer> {
         }
         try (InputStream in = InputFile.open(Optional.ofNullable(file), streams.in())) {
             Optional<TopicPartition> found = directory.partitionToAppendTo();
+            found.ifPresent(this::warnOfOtherNames);
             Optional<byte[]> separator =
                     Optional.ofNullable(keySeparator).map(text -> text.getBytes(UTF_8));
             new AppendLines(streams, directory, config, compression, batchBytes, separator)
                     .run(in, found.orElse(made), output);
         }
         return ExitCode.OK;
+    }
+
+    private void warnOfOtherNames(TopicPartition found) {
+        ParseResult given = spec.commandLine().getParseResult();
+        String why = " has no effect, because the log is " + found.directoryName();
+        if (given.hasMatchedOption("--topic") && !topic.equals(found.topic())) {
+            streams.err().warn("--topic" + why);
+        }
+        if (given.hasMatchedOption("--partition") && partition != found.partition()) {
+            streams.err().warn("--partition" + why);
+        }
     }
 
     private LogConfig config() {
@@ -184,7 +197,9 @@ final class AppendCommand implements Callable<Integer> {
                     .withSegmentBytes(segmentBytes)
                     .withMaxMessageBytes(maxMessageBytes);
         } catch (IllegalArgumentException e) {
-            throw wrong(e.getMessage());
+            throw wrong(
+                    "--segment-bytes %d with --max-message-bytes %d: %s"
+                            .formatted(segmentBytes, maxMessageBytes, e.getMessage()));
         }
     }
 

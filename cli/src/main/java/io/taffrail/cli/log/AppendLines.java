@@ -50,6 +50,7 @@ final class AppendLines {
     private final int batchBytes;
     private final Optional<byte[]> keySeparator;
     private List<String> remarks = List.of(); // about the input, for the user
+    private long linesWithoutKey;
 
     AppendLines(
             Streams streams,
@@ -114,6 +115,12 @@ final class AppendLines {
         }
         streams.err().println(outcome.durable.summary(nanos));
         remarks.forEach(streams.err()::println);
+        if (linesWithoutKey > 0 && outcome.failure.isEmpty()) {
+            streams.err()
+                    .println(
+                            "lines without a key, because they contain no separator: "
+                                    + linesWithoutKey);
+        }
         if (outcome.failure.isPresent()) {
             throw new CommandFailedException(
                     outcome.failure.get() + ". " + whatIsStored(outcome.durable));
@@ -236,9 +243,10 @@ final class AppendLines {
     private void add(LineReader lines, BatchAppender appender)
             throws IOException, RejectedException {
         ByteBuffer line = lines.line();
-        int lineBytes = line.remaining() + 1;
+        int lineBytes = lines.inputBytes();
         int split = keySeparator.isPresent() ? lines.indexOf(keySeparator.get()) : -1;
         if (split < 0) {
+            linesWithoutKey += keySeparator.isPresent() ? 1 : 0;
             appender.add(null, line, lineBytes);
         } else {
             int keyBytes = split - line.position();

@@ -133,7 +133,10 @@ final class CatCommand implements Callable<Integer> {
             // A transaction may only seem open, because its marker is damaged or lost.
             while ((left > 0 || committed.leftOutOpen()) && step.isPresent()) {
                 if (step.get() instanceof Entry entry) {
-                    left -= left > 0 && committed.admit(entry) ? write(entry, first, left, out) : 0;
+                    left -=
+                            left > 0 && committed.admit(entry, first)
+                                    ? write(entry, first, left, out)
+                                    : 0;
                 } else if (step.get() instanceof Damage damage) {
                     judge(damage, first, knownEnd);
                 } else if (step.get() instanceof Misplaced misplaced) {

@@ -7,6 +7,7 @@ import io.taffrail.logstore.inspect.LogTransactions;
 import io.taffrail.logstore.inspect.LogTransactions.Outcome;
 import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -28,7 +29,7 @@ final class CommittedBatches {
     }
 
     /** Returns whether the records of an entry may be shown. Counts them otherwise. */
-    boolean admit(Entry entry) throws IOException {
+    boolean admit(Entry entry, long firstOffset) throws IOException {
         int records = RecordBatchLayout.recordCount(entry.buffer(), entry.at());
         if (records == 0 || !Markers.isOfTransaction(entry.buffer(), entry.at())) {
             return true;
@@ -38,11 +39,22 @@ final class CommittedBatches {
         }
         Outcome outcome = transactions.outcomeOf(entry);
         if (outcome == Outcome.ABORTED) {
-            abortedRecords += records;
+            abortedRecords += countFrom(entry, firstOffset, records);
         } else if (outcome == Outcome.OPEN) {
-            openRecords += records;
+            openRecords += countFrom(entry, firstOffset, records);
         }
         return outcome == Outcome.COMMITTED;
+    }
+
+    private static int countFrom(Entry entry, long firstOffset, int all) throws IOException {
+        if (entry.baseOffset() >= firstOffset) {
+            return all;
+        }
+        int count = 0;
+        for (RecordCursor records = EntryRecords.of(entry); records.next(); ) {
+            count += entry.baseOffset() + records.offsetDelta() >= firstOffset ? 1 : 0;
+        }
+        return count;
     }
 
     /** Returns whether records were left out because no marker was found for them. */

@@ -103,6 +103,11 @@ final class DumpCommand implements Callable<Integer> {
                 problems.add("records are damaged or missing where the output shows it");
             }
             long start = log.logStartOffset();
+            long end = Math.max(knownEnd, Math.max(start, walk.endOffset()));
+            if (from > end) {
+                streams.err()
+                        .warn("--from is %d, but the log ends at offset %d".formatted(from, end));
+            }
             long firstStored =
                     log.segments().stream().mapToLong(SegmentFile::baseOffset).min().orElse(start);
             loss(start, firstStored).ifPresent(problems::add);

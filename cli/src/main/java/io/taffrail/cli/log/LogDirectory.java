@@ -13,12 +13,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
 /** Directory of the log that a command works on, with the options that name it. */
 final class LogDirectory {
+    @Spec(Spec.Target.MIXEE)
+    private CommandSpec spec;
+
     @Parameters(
             index = "0",
             paramLabel = "DIR",
@@ -138,6 +143,13 @@ final class LogDirectory {
                 named.getFileName() == null
                         ? Optional.empty()
                         : LogDirectories.partitionOf(files, named);
+        if (identity != null && found.isPresent() && !found.get().equals(identity)) {
+            spec.commandLine()
+                    .getErr()
+                    .println(
+                            "warning: --identity has no effect, because the log is "
+                                    + found.get().directoryName());
+        }
         return found.isPresent() ? found : Optional.ofNullable(identity);
     }
 

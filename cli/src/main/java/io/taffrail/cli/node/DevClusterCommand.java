@@ -163,6 +163,9 @@ public final class DevClusterCommand implements Callable<Integer> {
         if (nodes != null && (nodes < 1 || nodes > MOST_NODES)) {
             throw wrong("--nodes is " + nodes + ", but must be from 1 to " + MOST_NODES);
         }
+        if (port != null && port < 1) {
+            throw wrong("--port is " + port + ", but must be at least 1");
+        }
         for (String set : sets) {
             if (set.indexOf('=') < 1) {
                 throw wrong("--set is '" + set + "': it must be KEY=VALUE");

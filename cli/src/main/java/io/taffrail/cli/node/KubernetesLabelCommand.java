@@ -7,6 +7,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.core.JsonToken;
+import io.taffrail.api.transport.HttpDocument;
 import io.taffrail.api.transport.Pem;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.cli.CommandFailedException;
@@ -17,9 +18,6 @@ import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -42,6 +40,7 @@ import picocli.CommandLine.Parameters;
 public final class KubernetesLabelCommand implements Callable<Integer> {
     private static final Path ACCOUNT = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
     private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final int MAX_ANSWER_BYTES = 16 << 20;
 
     private final Streams streams;
     private final Map<String, String> environment;
@@ -63,34 +62,24 @@ public final class KubernetesLabelCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
-        HttpRequest request =
-                HttpRequest.newBuilder(address())
-                        .header(
-                                "Authorization",
-                                "Bearer " + Files.readString(ACCOUNT.resolve("token")).strip())
-                        .timeout(PATIENCE)
-                        .build();
-        HttpResponse<String> answer;
+    public Integer call() throws IOException {
+        HttpDocument node =
+                new HttpDocument(
+                        address(),
+                        Optional.of(trust()),
+                        Optional.of(
+                                "Bearer " + Files.readString(ACCOUNT.resolve("token")).strip()));
+        String answer;
         try {
-            answer =
-                    HttpClient.newBuilder()
-                            .sslContext(trust())
-                            .build()
-                            .send(request, HttpResponse.BodyHandlers.ofString());
+            answer = node.read(PATIENCE, MAX_ANSWER_BYTES);
         } catch (IOException e) {
             throw new CommandFailedException(
-                    "cannot read %s: %s. Check that the pod may connect to the API server"
-                            .formatted(request.uri(), e),
+                    "cannot read %s: %s. Check that the pod may connect to the API server and get nodes"
+                            .formatted(node, e.getMessage()),
                     e);
         }
-        if (answer.statusCode() != 200) {
-            throw new CommandFailedException(
-                    "Kubernetes answers with status %d: %s"
-                            .formatted(answer.statusCode(), answer.body().strip()));
-        }
         String value =
-                labelIn(answer.body(), label)
+                labelIn(answer, label)
                         .orElseThrow(
                                 () ->
                                         new CommandFailedException(

@@ -70,7 +70,9 @@ final class DecommissionProgress {
         String stuck =
                 status.stuckPartitions().isEmpty()
                         ? ""
-                        : ", cannot move: " + status.stuckPartitions().size();
+                        : ", cannot move: "
+                                + (status.stuckPartitions().size() >= MAX_STUCK ? "at least " : "")
+                                + status.stuckPartitions().size();
         return "%s, %d of %d replicas moved%s%s"
                 .formatted(
                         ProgressBar.of(replicasAtFirst == 0 ? 1 : moved / (double) replicasAtFirst),

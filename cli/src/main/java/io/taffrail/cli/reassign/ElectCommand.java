@@ -106,6 +106,16 @@ public final class ElectCommand implements Callable<Integer> {
                         unclean ? Election.Type.UNCLEAN : Election.Type.CLEAN,
                         unclean ? undecided(admin) : partitions.expand(admin),
                         leaderId == null ? OptionalInt.empty() : OptionalInt.of(leaderId));
+        List<PartitionRef> skipped =
+                partitions.named().stream()
+                        .filter(each -> !election.partitions().contains(each))
+                        .toList();
+        if (!skipped.isEmpty() || election.partitions().isEmpty()) {
+            streams.err()
+                    .warn(
+                            "--unclean elects only where a sound leader is missing, so it skips "
+                                    + (skipped.isEmpty() ? "all partitions" : skipped));
+        }
         return election.partitions().isEmpty() ? List.of() : elect(admin, election);
     }
 

@@ -229,7 +229,7 @@ public final class ReassignCommand implements Callable<Integer> {
 
     private List<PartitionReassignment> ofFile() throws IOException {
         try (InputStream in = InputFile.open(Optional.of(file), streams.in())) {
-            return ReassignmentFile.read(in, file.toString());
+            return ReassignmentFile.read(in, file.toString(), streams.err()::warn);
         }
     }
 

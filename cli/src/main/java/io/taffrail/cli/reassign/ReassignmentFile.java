@@ -11,7 +11,11 @@ import io.taffrail.client.admin.PartitionReassignment;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Parser for reassignments in the JSON that {@code --balance --dry-run -o json} writes. It is an
@@ -23,6 +27,7 @@ final class ReassignmentFile {
 
     private final JsonParser json;
     private final List<PartitionReassignment> found = new ArrayList<>();
+    private final Set<String> repeated = new LinkedHashSet<>();
 
     private ReassignmentFile(JsonParser json) {
         this.json = json;
@@ -34,11 +39,20 @@ final class ReassignmentFile {
      * @param name name of the file, for messages
      * @throws CommandFailedException with the file, the line, and what is wrong there
      */
-    static List<PartitionReassignment> read(InputStream in, String name) throws IOException {
+    static List<PartitionReassignment> read(InputStream in, String name, Consumer<String> warnings)
+            throws IOException {
         try (JsonParser json = JSON.createParser(in)) {
             ReassignmentFile file = new ReassignmentFile(json);
             try {
                 file.readAll();
+                if (file.hasMore()) {
+                    warnings.accept(name + ": only the first JSON object counts, but more follows");
+                }
+                file.repeated.forEach(
+                        field ->
+                                warnings.accept(
+                                        "%s: an object has '%s' more than once: only the last one counts"
+                                                .formatted(name, field)));
                 return file.found;
             } catch (JsonProcessingException | IllegalArgumentException e) {
                 String what =
@@ -68,6 +82,21 @@ final class ReassignmentFile {
         require(JsonToken.END_OBJECT, "the end of the object");
     }
 
+    private boolean hasMore() throws IOException {
+        try {
+            return json.nextToken() != null;
+        } catch (JsonProcessingException e) {
+            return true;
+        }
+    }
+
+    private String fieldName(Set<String> seen) throws IOException {
+        if (!seen.add(json.currentName())) {
+            repeated.add(json.currentName());
+        }
+        return json.currentName();
+    }
+
     private void readReassignments() throws IOException {
         require(JsonToken.START_ARRAY, "a list");
         while (json.nextToken() != JsonToken.END_ARRAY) {
@@ -79,8 +108,9 @@ final class ReassignmentFile {
         require(JsonToken.START_OBJECT, "an object");
         PartitionRef partition = null;
         List<Integer> target = null;
+        Set<String> seen = new HashSet<>();
         while (json.nextToken() == JsonToken.FIELD_NAME) {
-            String field = json.currentName();
+            String field = fieldName(seen);
             json.nextToken();
             switch (field) {
                 case "partition" -> partition = readPartition();
@@ -98,8 +128,9 @@ final class ReassignmentFile {
         require(JsonToken.START_OBJECT, "an object");
         String topic = "";
         int partition = 0; // protobuf's JSON may omit a zero
+        Set<String> seen = new HashSet<>();
         while (json.nextToken() == JsonToken.FIELD_NAME) {
-            String field = json.currentName();
+            String field = fieldName(seen);
             json.nextToken();
             switch (field) {
                 case "topic" -> topic = text();

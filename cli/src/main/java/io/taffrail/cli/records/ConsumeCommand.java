@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Interruption;
+import io.taffrail.cli.OptionalAnswer;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.topic.TopicName;
@@ -196,6 +197,12 @@ public final class ConsumeCommand implements Callable<Integer> {
     private void consumeInGroup(TaffrailClient client, RecordFormat recordFormat)
             throws IOException {
         Map<PartitionRef, Long> ends = ends(client, partitions(client));
+        if ((from != null || tail != null) && hasPosition(client)) {
+            streams.err()
+                    .warn(
+                            "%s has no effect, because the group has read this topic before. Move it with 'taffrail group reset'"
+                                    .formatted(from != null ? "--from" : "--tail"));
+        }
         Predicate<GroupConsumer> atEnd =
                 untilEnd
                         ? new GroupEnd(client.admin(), group, topic, ends)::isReached
@@ -239,6 +246,12 @@ public final class ConsumeCommand implements Callable<Integer> {
                             .collect(Collectors.joining(", "));
             streams.err().println("skipped partitions that end before the start offset: " + names);
         }
+    }
+
+    private boolean hasPosition(TaffrailClient client) {
+        return OptionalAnswer.of(client.admin().describeGroup(group)).stream()
+                .flatMap(found -> found.partitions().stream())
+                .anyMatch(each -> each.hasOffset() && each.partition().topic().equals(topic));
     }
 
     private void requireSense() {

@@ -9,19 +9,25 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.console.values.JsonLayout;
 import io.taffrail.console.values.MessageType;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Consumer;
 
 /**
  * Reader of a record as {@link JsonFormat} and {@code log cat} write it. Refuses unknown fields,
@@ -38,7 +44,24 @@ final class JsonRecordReader {
                                     .build())
                     .build();
 
-    private JsonRecordReader() {}
+    /** Fields that show that 'consume' or 'log cat' has written an object, and not a person. */
+    private static final Set<String> OF_EXPORTS =
+            Set.of("leaderEpoch", "leader_epoch", "appendTimeMs", "append_time_ms");
+
+    private final String topic;
+    private final RecordTypes types;
+    private final Consumer<String> warnings;
+    private final Set<String> warned = new HashSet<>();
+
+    /** Warnings about the current object, which count only if it is no export. */
+    private final Set<String> doubts = new LinkedHashSet<>();
+
+    /** Creates a reader for one thread, which gives each warning once. */
+    JsonRecordReader(String topic, RecordTypes types, Consumer<String> warnings) {
+        this.topic = topic;
+        this.types = types;
+        this.warnings = warnings;
+    }
 
     /** Failure because a text is not a record. */
     static final class InvalidRecordException extends IOException {
@@ -54,11 +77,10 @@ final class JsonRecordReader {
      *
      * @throws InvalidRecordException with the reason
      */
-    static ProducerRecord read(String topic, byte[] text, RecordTypes types)
-            throws InvalidRecordException {
+    ProducerRecord read(byte[] text) throws InvalidRecordException {
         try (JsonParser json = JSON.createParser(text)) {
             require(json.nextToken() == JsonToken.START_OBJECT, "it must be one JSON object");
-            ProducerRecord record = record(topic, json, types);
+            ProducerRecord record = record(json);
             require(json.nextToken() == null, "it must be one JSON object, but more follows");
             return record;
         } catch (JsonEOFException e) {
@@ -66,15 +88,15 @@ final class JsonRecordReader {
                     "it is not valid JSON: it ends too early. Each object must be on one line, as 'jq -c' writes it");
         } catch (JsonProcessingException e) {
             throw new InvalidRecordException("it is not valid JSON: " + e.getOriginalMessage());
-        } catch (IOException e) {
+        } catch (IOException | IllegalArgumentException e) {
             throw new InvalidRecordException(e.getMessage());
         }
     }
 
-    private static ProducerRecord record(String topic, JsonParser json, RecordTypes types)
-            throws IOException {
-        byte[] key = null;
-        byte[] value = null;
+    private ProducerRecord record(JsonParser json) throws IOException {
+        doubts.clear();
+        Part key = new Part("key", types.key());
+        Part value = new Part("value", types.value());
         List<RecordHeader> headers = List.of();
         OptionalLong timestampMs = OptionalLong.empty();
         Set<String> seen = new HashSet<>();
@@ -86,20 +108,17 @@ final class JsonRecordReader {
                     seen.add(field.replace("Json", "")),
                     "it has its key or its value twice, as bytes and as JSON");
             switch (field) {
-                case "keyJson" -> key = message("key", types.key(), json);
-                case "valueJson" -> value = message("value", types.value(), json);
+                case "keyJson" -> key.readJson(json);
+                case "valueJson" -> value.readJson(json);
+                case "keyForm" -> key.readForm(json);
+                case "valueForm" -> value.readForm(json);
                 case "keyError", "valueError" -> json.skipChildren();
-                case "key" -> key = bytes(json);
-                case "value" -> value = bytes(json);
+                case "key" -> key.bytes = bytes(json, "key", "For text, use keyJson");
+                case "value" -> value.bytes = bytes(json, "value", "For text, use valueJson");
                 case "headers" -> headers = headers(json);
                 case "timestampMs", "timestamp_ms" -> timestampMs = timestampMs(json);
-                case "topic",
-                        "partition",
-                        "offset",
-                        "leaderEpoch",
-                        "leader_epoch",
-                        "appendTimeMs",
-                        "append_time_ms" ->
+                case "topic", "partition", "offset" -> skipPlace(json);
+                case "leaderEpoch", "leader_epoch", "appendTimeMs", "append_time_ms" ->
                         json.skipChildren();
                 default ->
                         throw new InvalidRecordException(
@@ -108,13 +127,87 @@ final class JsonRecordReader {
                                         + "', but key, value, headers and timestampMs. To store JSON as values, omit --format");
             }
         }
-        ProducerRecord record = ProducerRecord.of(topic, key, value).withHeaders(headers);
+        if (seen.contains("timestampMs") && seen.contains("timestamp_ms")) {
+            doubts.add("a record has both timestampMs and timestamp_ms: only the last one counts");
+        }
+        boolean exported = !Collections.disjoint(seen, OF_EXPORTS);
+        ProducerRecord record =
+                ProducerRecord.of(topic, key.stored(exported), value.stored(exported))
+                        .withHeaders(headers);
+        if (!exported) {
+            doubts.stream().filter(warned::add).forEach(warnings);
+        }
         return timestampMs.isPresent() ? record.withTimestampMs(timestampMs.getAsLong()) : record;
+    }
+
+    private void skipPlace(JsonParser json) throws IOException {
+        String field = json.currentName();
+        if (!json.hasToken(JsonToken.VALUE_NULL)
+                && !(field.equals("topic") && json.getText().equals(topic))) {
+            doubts.add(
+                    "the field "
+                            + field
+                            + " has no effect: records are appended to TOPIC, in the partition that their key or --partition chooses");
+        }
+        json.skipChildren();
+    }
+
+    /** Key or value of the current object, whose fields may come in any order. */
+    private static final class Part {
+        private final String name;
+        private final Optional<MessageType> type;
+        private byte[] bytes;
+        private String text;
+        private String form = "";
+
+        Part(String name, Optional<MessageType> type) {
+            this.name = name;
+            this.type = type;
+        }
+
+        void readJson(JsonParser json) throws IOException {
+            if (type.isPresent()) {
+                bytes = message(name, type, json);
+            } else if (json.hasToken(JsonToken.VALUE_STRING)) {
+                text = json.getText();
+            } else {
+                throw needsType();
+            }
+        }
+
+        void readForm(JsonParser json) throws IOException {
+            form = json.getText();
+            require(form.equals("text") || form.equals("hex"), name + "Form must be text or hex");
+        }
+
+        byte[] stored(boolean exported) throws InvalidRecordException {
+            if (text == null) {
+                if (!form.isEmpty() && type.isEmpty()) {
+                    throw new InvalidRecordException("%1$sForm needs %1$sJson".formatted(name));
+                }
+                return bytes;
+            }
+            if (form.isEmpty() && exported) {
+                throw needsType(); // the JSON of some message types is a string
+            }
+            require(
+                    StandardCharsets.UTF_8.newEncoder().canEncode(text),
+                    name + "Json is not valid Unicode");
+            return form.equals("hex")
+                    ? HexFormat.of().parseHex(text)
+                    : text.getBytes(StandardCharsets.UTF_8);
+        }
+
+        private InvalidRecordException needsType() {
+            return new InvalidRecordException(
+                    "%1$sJson needs --descriptors and --%1$s-type, unless it is a string and %1$sForm is text or hex. For an exact copy, consume without --%1$s-form"
+                            .formatted(name));
+        }
     }
 
     private static byte[] message(String part, Optional<MessageType> type, JsonParser json)
             throws IOException {
-        require(type.isPresent(), "%1$sJson needs --descriptors and --%1$s-type".formatted(part));
+
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator copy = JSON.createGenerator(text)) {
             do {
@@ -125,32 +218,45 @@ final class JsonRecordReader {
     }
 
     /** Returns null for null. Requires the padding, because most words are base64 without it. */
-    private static byte[] bytes(JsonParser json) throws IOException {
+    private byte[] bytes(JsonParser json, String field, String advice) throws IOException {
         if (json.hasToken(JsonToken.VALUE_NULL)) {
             return null;
         }
-        String rule = "keys and values must be strings in base64 with padding, or null";
+        String rule = field + " must be a string in base64 with padding, or null. " + advice;
         require(json.hasToken(JsonToken.VALUE_STRING) && json.getTextLength() % 4 == 0, rule);
         try {
-            return Base64.getDecoder().decode(json.getText());
+            byte[] bytes = Base64.getDecoder().decode(json.getText());
+            // A word such as "paid" is valid base64 too. It has no padding, and seldom decodes to
+            // text.
+            if (!json.getText().endsWith("=") && !RecordMaker.isUtf8(bytes)) {
+                doubts.add(
+                        field + " is read as base64, and gives bytes that are not text. " + advice);
+            }
+            return bytes;
         } catch (IllegalArgumentException e) {
             throw new InvalidRecordException(rule);
         }
     }
 
-    private static OptionalLong timestampMs(JsonParser json) throws IOException {
+    private OptionalLong timestampMs(JsonParser json) throws IOException {
         if (json.hasToken(JsonToken.VALUE_NULL)) {
             return OptionalLong.empty();
         }
         try {
-            return OptionalLong.of(Long.parseLong(json.getText()));
+            long millis = Long.parseLong(json.getText());
+            if (millis < 0 || PointInTime.suggestsAnotherUnit(millis)) {
+                doubts.add(
+                        json.currentName()
+                                + " is read as milliseconds since 1970, and gives a time before 1974 or after 2285");
+            }
+            return OptionalLong.of(millis);
         } catch (NumberFormatException e) {
             throw new InvalidRecordException(
                     json.currentName() + " must be a whole number of milliseconds since 1970");
         }
     }
 
-    private static List<RecordHeader> headers(JsonParser json) throws IOException {
+    private List<RecordHeader> headers(JsonParser json) throws IOException {
         List<RecordHeader> headers = new ArrayList<>();
         if (!json.hasToken(JsonToken.VALUE_NULL)) {
             require(json.hasToken(JsonToken.START_ARRAY), "headers must be a list");
@@ -161,7 +267,7 @@ final class JsonRecordReader {
         return headers;
     }
 
-    private static RecordHeader header(JsonParser json) throws IOException {
+    private RecordHeader header(JsonParser json) throws IOException {
         String rule = "a header must be an object with the strings key and value";
         require(json.hasToken(JsonToken.START_OBJECT), rule);
         String key = null;
@@ -169,7 +275,7 @@ final class JsonRecordReader {
         for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
             json.nextToken();
             if (field.equals("value")) {
-                value = bytes(json);
+                value = bytes(json, "the value of a header", "For text, use --header");
             } else {
                 require(field.equals("key") && json.hasToken(JsonToken.VALUE_STRING), rule);
                 key = json.getText();

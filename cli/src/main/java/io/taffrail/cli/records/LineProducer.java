@@ -65,8 +65,9 @@ public final class LineProducer {
             while (answers.firstFailure().isEmpty() && lines.next()) {
                 if (maker.readsJson() && lines.isBlank()) {
                     answers.skip();
+                    sentBytes += lines.inputBytes();
                 } else {
-                    send(maker.ofLine(lines), lines.line().remaining() + 1);
+                    send(maker.ofLine(lines), lines.inputBytes());
                 }
                 progress.show(this::text);
             }
@@ -172,7 +173,7 @@ public final class LineProducer {
         text.append(
                 String.format(
                         Locale.ROOT,
-                        "stored %d records, %d bytes, in %.2f s: %.1f MB/s",
+                        "stored %d records, %d bytes of input, in %.2f s: %.1f MB/s",
                         answers.acknowledged(),
                         sentBytes,
                         nanos / 1e9,

@@ -35,6 +35,7 @@ public final class LineReader {
     private long number;
     private boolean storesMark;
     private long windowsLines;
+    private int inputBytes;
 
     /**
      * Creates a reader of {@code in} with a buffer. Lines longer than {@code maxLineBytes} are
@@ -98,6 +99,7 @@ public final class LineReader {
     private boolean take(int end, int next) throws LineTooLongException, CommandFailedException {
         requireNotTooLong(end - start);
         line.limit(end).position(start);
+        inputBytes = next - start;
         start = next;
         number++;
         if (number == 1) {
@@ -207,6 +209,11 @@ public final class LineReader {
      */
     public ByteBuffer line() {
         return line;
+    }
+
+    /** Returns the size that the current line has in the input, with its end if it has one. */
+    public int inputBytes() {
+        return inputBytes;
     }
 
     /** Returns whether the line has only spaces and tabs. */

@@ -3,6 +3,7 @@ package io.taffrail.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
@@ -20,6 +21,7 @@ import io.taffrail.model.batch.RecordHeader;
 import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -84,7 +86,7 @@ public final class ProduceCommand implements Callable<Integer> {
             description =
                     "Input format: value or json. json reads what 'consume --format json' writes,"
                             + " and keeps keys, values, headers and timestamps, but not"
-                            + " partitions and offsets. Default: ${DEFAULT-VALUE}.")
+                            + " partitions and offsets. The fields key and value are base64; keyJson and valueJson take text. Default: ${DEFAULT-VALUE}.")
     private InputFormat format;
 
     @Mixin private TypeOptions types;
@@ -173,7 +175,7 @@ public final class ProduceCommand implements Callable<Integer> {
                         .withMaxBlock(Duration.ofSeconds(timeoutSeconds));
         try (TaffrailClient client =
                         connection.open(requestTimeout(connection.settings(), timeoutSeconds));
-                InputStream in = InputFile.open(Optional.ofNullable(file), streams.in())) {
+                InputStream in = input()) {
             TopicDescription found =
                     TopicCheck.requirePartition(client.admin(), topic, optionalPartition());
             try (Producer producer = client.newProducer(settings)) {
@@ -184,6 +186,17 @@ public final class ProduceCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
+    }
+
+    private InputStream input() throws IOException {
+        try {
+            return InputFile.open(Optional.ofNullable(file), streams.in());
+        } catch (NoSuchFileException e) {
+            throw new CommandFailedException(
+                    file
+                            + ": there is no such file or directory. To send this text as a record, write --message before it",
+                    e);
+        }
     }
 
     /** Returns the time for looking up the topic: --timeout, but at least the time to connect. */
@@ -241,7 +254,8 @@ public final class ProduceCommand implements Callable<Integer> {
                 bytes(key),
                 bytes(keySeparator),
                 bytes(nullText),
-                parsedHeaders());
+                parsedHeaders(),
+                streams.err()::warn);
     }
 
     private OptionalInt optionalPartition() {

@@ -12,12 +12,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Consumer;
 
 /** Converter from lines to records. */
 public final class RecordMaker {
     private final String topic;
     private final InputFormat format;
     private final RecordTypes types;
+    private final JsonRecordReader json;
     private final OptionalInt partition;
     private final Optional<byte[]> key;
     private final Optional<byte[]> keySeparator;
@@ -44,7 +46,9 @@ public final class RecordMaker {
             Optional<byte[]> key,
             Optional<byte[]> keySeparator,
             Optional<byte[]> nullText,
-            List<RecordHeader> headers) {
+            List<RecordHeader> headers,
+            Consumer<String> warnings) {
+        this.json = new JsonRecordReader(topic, types, warnings);
         this.topic = topic;
         this.format = format;
         this.types = types;
@@ -65,7 +69,8 @@ public final class RecordMaker {
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                warning -> {});
     }
 
     /**
@@ -117,7 +122,7 @@ public final class RecordMaker {
     /** Returns a record for a text that is not split into key and value. */
     ProducerRecord ofText(byte[] text) throws InvalidRecordException {
         return format == InputFormat.JSON
-                ? withOptions(JsonRecordReader.read(topic, text, types))
+                ? withOptions(json.read(text))
                 : record(key.orElse(null), text);
     }
 
@@ -141,7 +146,7 @@ public final class RecordMaker {
         return record.withHeaders(all);
     }
 
-    private static boolean isUtf8(byte[] bytes) {
+    static boolean isUtf8(byte[] bytes) {
         for (byte each : bytes) {
             if (each < 0) {
                 return Arrays.equals(new String(bytes, UTF_8).getBytes(UTF_8), bytes);

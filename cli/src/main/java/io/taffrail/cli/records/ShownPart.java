@@ -90,6 +90,12 @@ final class ShownPart {
             json.writeRawValue(PlainText.line(shown.text()));
         } else {
             json.writeStringField(name + "Json", text(decoded, bytes));
+            // Without this, 'produce' could not tell the text "cafe" from two bytes in hex.
+            if (decoded instanceof Decoder.Binary) {
+                json.writeStringField(name + "Form", "hex");
+            } else if (RecordMaker.isUtf8(bytes)) {
+                json.writeStringField(name + "Form", "text");
+            }
         }
     }
 

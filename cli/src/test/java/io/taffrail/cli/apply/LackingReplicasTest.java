@@ -76,6 +76,7 @@ class LackingReplicasTest {
                         List.of(new Wanted.At<>(1, wanted(Optional.of(3)))),
                         List.of(),
                         List.of(),
+                        List.of(),
                         List.of());
 
         assertThat(Difference.between(file, Map.of("orders", topic), Map.of(), AccessPolicy.EMPTY))

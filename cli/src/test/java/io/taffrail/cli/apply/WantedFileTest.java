@@ -87,4 +87,16 @@ class WantedFileTest {
         assertThatThrownBy(() -> read("# Zürich\ntopics:", ISO_8859_1))
                 .hasMessageEndingWith("save it as UTF-8");
     }
+
+    @Test
+    void namesARateOfZeroOrLess() throws Exception {
+        String file = "quotas: {'cert:a': {requests: 1, bytesIn: %d}}";
+
+        assertThat(read(file.formatted(0), UTF_8).warnings())
+                .singleElement()
+                .asString()
+                .contains("bytesIn is 0, which means no limit");
+        assertThatThrownBy(() -> read(file.formatted(-1), UTF_8))
+                .hasMessageContaining("bytesIn: a rate must not be negative");
+    }
 }

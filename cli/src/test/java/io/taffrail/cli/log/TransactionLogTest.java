@@ -154,4 +154,20 @@ class TransactionLogTest {
                         "NOTE: log: transaction 1 of writer 8000000000000001 is open, so readers wait at offset 6",
                         "NOTE: log: transactions with aborted records, which readers skip: 2");
     }
+
+    @Test
+    void catCountsNoRecordBeforeItsStart() throws IOException {
+        try (PartitionLog log = open()) {
+            RecordBatchBuilder batch =
+                    new RecordBatchBuilder(Compression.NONE).producer(SECOND, 1, 0);
+            for (int n = 0; n < 3; n++) {
+                batch.append(1_000, null, new byte[1], List.of());
+            }
+            assertThat(log.appendAsLeader(batch.build(), 0))
+                    .isNotInstanceOf(AppendResult.Rejected.class);
+        }
+
+        assertThat(Cli.run("log", "cat", directory, "--from", 9).err())
+                .contains("0 aborted, 2 still open");
+    }
 }

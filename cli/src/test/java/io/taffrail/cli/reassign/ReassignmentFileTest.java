@@ -10,14 +10,18 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.PartitionReassignment;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class ReassignmentFileTest {
-    private static List<PartitionReassignment> read(String text) throws IOException {
-        return ReassignmentFile.read(new ByteArrayInputStream(text.getBytes(UTF_8)), "moves.json");
+    private final List<String> warnings = new ArrayList<>();
+
+    private List<PartitionReassignment> read(String text) throws IOException {
+        return ReassignmentFile.read(
+                new ByteArrayInputStream(text.getBytes(UTF_8)), "moves.json", warnings::add);
     }
 
     @Test
@@ -55,5 +59,19 @@ class ReassignmentFileTest {
                 .isInstanceOf(CommandFailedException.class)
                 .hasMessageStartingWith("moves.json: line 2: ")
                 .hasMessageContaining(words);
+    }
+
+    @Test
+    void warnsOfASecondPlanAndOfARepeatedField() throws IOException {
+        String plan =
+                """
+                {"reassignments":[{"partition":{"topic":"a","topic":"b"},"target":{"brokerIds":[1]}}]}
+                """;
+
+        assertThat(read(plan + plan)).hasSize(1);
+        assertThat(warnings)
+                .hasSize(2)
+                .asString()
+                .contains("only the first", "'topic' more than once");
     }
 }

@@ -121,6 +121,10 @@ class JsonInputTest {
         {"timestampMs":1.5} | milliseconds
         {"headers":{"a":"YQ=="}} | list
         {} | no fields
+                    {"valueJson":5}               | valueJson needs
+                    {"valueJson":"a","leaderEpoch":0} | valueJson needs
+                    {"value":"","valueForm":"text"} | valueForm needs
+                    {"valueJson":"xy","valueForm":"hex"} | hexadecimal
         """)
     void stopsAtAnInvalidLineAndNamesIt(String line, String reason) {
         Cli.Result result = produce("{\"value\":\"\"}\n\n" + line + "\n{\"value\":\"\"}\n");
@@ -135,5 +139,46 @@ class JsonInputTest {
     @Test
     void refusesOptionsThatContradictTheObjects() {
         assertThat(produce("", "--key", "k").err()).contains("--format json cannot be used with");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    {"key":"user"}                     | use keyJson
+                    {"value":"paid"}                   | use valueJson
+                    {"headers":[{"key":"h","value":"test"}]} | use --header
+                    {"partition":3}                    | partition has no effect
+                    {"topic":"other"}                  | topic has no effect
+                    {"offset":3}                       | offset has no effect
+                    {"timestampMs":1800000000}         | read as milliseconds
+                    {"timestampMs":1800000000000000}   | read as milliseconds
+                    {"timestampMs":1,"timestamp_ms":2} | only the last
+                    """)
+    void warnsOnceOfAFieldThatMayMeanSomethingElse(String line, String warning) {
+        assertThat(produce(line + "\n" + line).err())
+                .containsOnlyOnce(warning)
+                .contains("stored 2 records");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"text", "hex", "auto"})
+    void copiesWhatConsumeShowsInAForm(String form) {
+        produce("{\"keyJson\":\"cafe\",\"valueJson\":\"grün\\n\"}");
+        String shown =
+                Cli.run(
+                                "consume",
+                                "copy",
+                                "--until-end",
+                                "-o=json",
+                                "--key-form=" + form,
+                                "--value-form=" + form,
+                                "--bootstrap",
+                                cluster.bootstrap())
+                        .out();
+
+        assertThat(produce(shown).err()).startsWith("stored 1 records");
+        assertThat(consume("copy", "{key}={value}")).isEqualTo("cafe=grün\n\n".repeat(2));
     }
 }

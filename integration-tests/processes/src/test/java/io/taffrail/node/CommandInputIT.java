@@ -11,6 +11,7 @@ import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
@@ -68,6 +69,42 @@ class CommandInputIT {
                 taffrail.runHere("acl", "add", principal, "read", resource).requireDone().err();
         taffrail.runHere("acl", "remove", principal, "read", resource).requireDone();
 
-        assertThat(said.contains("warning")).as(said).isEqualTo(warns);
+        assertThat(said.contains("is taken literally")).as(said).isEqualTo(warns);
+    }
+
+    @Test
+    void commandsWarnThatANodeWithoutTlsEnforcesNothing(NodeProcess node) throws IOException {
+        Taffrail taffrail = new Taffrail(folder, node.api());
+        Path file =
+                Files.writeString(
+                        folder.resolve("quotas.yaml"), "quotas: {'cert:idle': {requests: 5}}");
+
+        for (String command :
+                List.of(
+                        "acl|add|cert:idle|read|topic:t",
+                        "acl|list",
+                        "acl|whoami",
+                        "acl|remove|cert:idle|read|topic:t",
+                        "apply|" + file,
+                        "quota|set|cert:idle|--requests|9",
+                        "quota|list",
+                        "quota|remove|cert:idle")) {
+            assertThat(taffrail.runHere(command.split("\\|", -1)).requireDone().err())
+                    .as(command)
+                    .containsOnlyOnce("does not enforce TLS");
+        }
+    }
+
+    @Test
+    void consumeWarnsThatAGroupKeepsItsPosition(NodeProcess node) throws IOException {
+        Taffrail taffrail = new Taffrail(folder, node.api());
+        taffrail.runHere("topic", "create", "kept-start", "--partitions", "1").requireDone();
+        taffrail.runHere("produce", "kept-start", "--message", "a").requireDone();
+        String[] consume = {
+            "consume", "kept-start", "--group=kept-start", "--from=earliest", "--until-end"
+        };
+
+        assertThat(taffrail.runHere(consume).requireDone().err()).doesNotContain("--from");
+        assertThat(taffrail.runHere(consume).requireDone().err()).contains("--from has no effect");
     }
 }

@@ -17,7 +17,7 @@ public final class InertSettings {
     /** Limit of the names and values of one topic, which every node keeps in memory. */
     private static final int MAX_CHARS = 2_048;
 
-    private static final String MIN_DIRTY_RATIO = PREFIX + "min.cleanable.dirty.ratio";
+    public static final String MIN_DIRTY_RATIO = PREFIX + "min.cleanable.dirty.ratio";
     private static final double DEFAULT_DIRTY_RATIO = 0.5;
 
     private InertSettings() {}

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.cli.cluster;
+package io.taffrail.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -8,10 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class CheckCommandTest {
+class OptionalAnswerTest {
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void doesNotWaitForControllersThatHang() {
-        assertThat(CheckCommand.quorum(new CompletableFuture<>(), Duration.ofMillis(1))).isEmpty();
+        assertThat(OptionalAnswer.within(new CompletableFuture<>(), Duration.ofMillis(1)))
+                .isEmpty();
     }
 }
