@@ -10,7 +10,9 @@ import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.access.Enforcement;
 import io.taffrail.cli.access.LiteralNames;
+import io.taffrail.cli.topic.TopicWarnings;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -73,6 +75,7 @@ public final class ApplyCommand implements Callable<Integer> {
         try {
             Wanted wanted = read();
             warnOfLiteralNames(wanted);
+            wanted.warnings().forEach(each -> warnAt(each.line(), each.value()));
             try (TaffrailClient client = connection.open()) {
                 apply(wanted, client);
             }
@@ -121,6 +124,27 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
+    private void warnOfUnusedSettings(
+            Wanted wanted, Map<String, TopicDescription> topics, Set<String> queues) {
+        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
+            Map<String, String> given = new LinkedHashMap<>();
+            topic.value().config().forEach((key, value) -> given.put(key, value.value()));
+            TopicWarnings.ofSettings(given, topics.get(topic.value().name()).configs())
+                    .forEach(text -> warnAt(topic.line(), text));
+        }
+        for (Wanted.At<Wanted.Queue> queue : wanted.queues()) {
+            if (queues.contains(queue.value().name()) && queue.value().start().isPresent()) {
+                warnAt(
+                        queue.line(),
+                        "from has no effect, because the queue exists. 'taffrail queue reset' moves it");
+            }
+        }
+    }
+
+    private void warnAt(int line, String text) {
+        streams.err().println(place(line) + "warning: " + text);
+    }
+
     private String place(int line) {
         return "%s, line %d: ".formatted(file, line);
     }
@@ -153,6 +177,13 @@ public final class ApplyCommand implements Callable<Integer> {
         Map<Change, Forecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());
         QueueCheck.check(wanted, topics, queues);
+        warnOfUnusedSettings(wanted, topics, queues.keySet());
+        if (namesAccess) {
+            Enforcement.warnings(
+                            RemoteAdmin.of(admin),
+                            wanted.quotas().stream().map(Wanted.At::value).toList())
+                    .forEach(streams.err()::warn);
+        }
         forecasts.forEach(
                 (change, found) -> streams.err().println(place(change.line()) + found.sentence()));
         confirmGrowth(changes, admin);

@@ -208,6 +208,8 @@ final class AlterCommand implements Callable<Integer> {
     }
 
     private void show(List<Reply<ConfigEntry>> configs) throws IOException {
+        TopicWarnings.ofSettings(plainConfigs(), Reply.values(configs))
+                .forEach(streams.err()::warn);
         if (output.json()) {
             ProtoJson.print(streams.out(), configs);
         } else {

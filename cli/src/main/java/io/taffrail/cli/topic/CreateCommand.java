@@ -6,9 +6,11 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.TopicDescription;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
 import java.io.IOException;
@@ -75,15 +77,26 @@ final class CreateCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         NewTopic topic = newTopic();
+        try (TaffrailClient client = connection.open()) {
+            create(RemoteAdmin.of(client.admin()), topic);
+        }
+        return ExitCode.OK;
+    }
+
+    private void create(RemoteAdmin admin, NewTopic topic) throws IOException {
         try {
-            show(connection.ask(admin -> admin.topics().createTopic(topic)));
+            Reply<TopicDescription> created =
+                    TaffrailClient.await(admin.topics().createTopic(topic));
+            show(created);
+            TopicWarnings.ofSettings(topic.configs(), created.value().configs())
+                    .forEach(streams.err()::warn);
         } catch (TaffrailException e) {
             if (!ifNotExists || !e.is(LogError.TOPIC_EXISTS)) {
                 throw e;
             }
             streams.err().println("the topic '" + name + "' already exists");
+            TopicWarnings.ofExisting(admin, topic).forEach(streams.err()::warn);
         }
-        return ExitCode.OK;
     }
 
     private NewTopic newTopic() {
