@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import io.taffrail.api.HealthKind;
+import java.util.List;
+import io.taffrail.api.v1.HealthProblem;
+import java.util.ArrayList;
 import com.sun.net.httpserver.HttpsExchange;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -49,7 +53,7 @@ public final class NodeSecurity implements AutoCloseable {
     private final Authenticator authenticator;
     private final Accounts accounts;
     private final AuditLog audit;
-    private final Gate gate;
+    private final Gate gate; private final ExpiringCertificates expiring;
     private volatile String reloadProblem = "";
 
     /**
@@ -76,7 +80,7 @@ public final class NodeSecurity implements AutoCloseable {
         accounts = new Accounts(config, metadata, clock, registry, memory.securityCacheBytes());
         audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
-        ExpiringCertificates expiring = new ExpiringCertificates(clock);
+        expiring = new ExpiringCertificates(clock);
         gate =
                 new Gate(
                         tls,
@@ -161,7 +165,21 @@ public final class NodeSecurity implements AutoCloseable {
         }
     }
 
-    public SecurityConfig config() {
+    /** Returns what this node knows for the cluster's health. Does not block. */
+public List<HealthProblem> notices() {
+List<HealthProblem> notices = new ArrayList<>();
+int subjects = expiring.count();
+if (subjects > 0) { notices.add(HealthKind.CLIENT_CERTIFICATES_EXPIRING.problem("clients of the node on %s whose certificates expire soon: %d".formatted(host, subjects), "renew them. The node's log names each subject")); }
+if (!reloadProblem.isEmpty()) { notices.add(cannotLoad("its changed TLS files")); }
+if (authenticator.cannotFetchKeys()) { notices.add(cannotLoad("jwt.keys")); }
+return notices;
+}
+
+private HealthProblem cannotLoad(String what) {
+return HealthKind.SECURITY_RELOAD_FAILING.problem("the node on %s cannot load %s".formatted(host, what), "its log has the reason");
+}
+
+public SecurityConfig config() {
         return config;
     }
 
