@@ -113,7 +113,7 @@ class BenchCommandsTest {
 
             assertThat(result.exitCode()).as(result.err()).isZero();
             assertThat(result.out()).startsWith("produce: 1024-byte records");
-            assertThat(result.err()).contains("this page has no CPU time");
+            assertThat(result.err()).contains("the server answers with status 404");
         } finally {
             metrics.stop(0);
         }
