@@ -443,204 +443,6 @@ tests:
           - labels: ALERTS{alertname="TaffrailBrokersFenced", alertstate="firing", severity="warning"}
             value: 1
 
-  - name: TaffrailNoBrokers
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="no_brokers", kind="no_brokers"}
-        values: 0 1x17
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailNoBrokers", alertstate="firing"}
-        eval_time: 15m
-      - expr: ALERTS{alertname="TaffrailNoBrokers"}
-        eval_time: 17m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailNoBrokers", alertstate="firing", severity="warning", cluster="no_brokers"}
-            value: 1
-
-  - name: TaffrailControllersAtRisk
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="controller_silent", kind="controller_silent"}
-        values: 0 1x17
-      - series: taffrail_health_findings{cluster="two_controllers", kind="two_controllers"}
-        values: 0 1x17
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing"}
-        eval_time: 15m
-      - expr: ALERTS{alertname="TaffrailControllersAtRisk"}
-        eval_time: 17m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing", severity="warning", cluster="controller_silent"}
-            value: 1
-          - labels: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing", severity="warning", cluster="two_controllers"}
-            value: 1
-
-  - name: TaffrailSharedNodeId
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="shared_node_id", kind="shared_node_id"}
-        values: 0 1x3
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailSharedNodeId", alertstate="firing"}
-        eval_time: 1m
-      - expr: ALERTS{alertname="TaffrailSharedNodeId"}
-        eval_time: 3m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailSharedNodeId", alertstate="firing", severity="warning", cluster="shared_node_id"}
-            value: 1
-
-  - name: TaffrailMovesStuck
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="moves_stalled", kind="moves_stalled"}
-        values: 0 1x17
-      - series: taffrail_health_findings{cluster="decommission_stuck", kind="decommission_stuck"}
-        values: 0 1x17
-      - series: taffrail_health_findings{cluster="copies_paused", kind="copies_paused"}
-        values: 0 1x17
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing"}
-        eval_time: 15m
-      - expr: ALERTS{alertname="TaffrailMovesStuck"}
-        eval_time: 17m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="moves_stalled"}
-            value: 1
-          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="decommission_stuck"}
-            value: 1
-          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="copies_paused"}
-            value: 1
-
-  - name: TaffrailRepairsSlow
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="replicas_faulty", kind="replicas_faulty"}
-        values: 0 1x62
-      - series: taffrail_health_findings{cluster="repairs_throttled", kind="repairs_throttled"}
-        values: 0 1x62
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing"}
-        eval_time: 60m
-      - expr: ALERTS{alertname="TaffrailRepairsSlow"}
-        eval_time: 62m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing", severity="warning", cluster="replicas_faulty"}
-            value: 1
-          - labels: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing", severity="warning", cluster="repairs_throttled"}
-            value: 1
-
-  - name: TaffrailUnfinishedWriteDropped
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="unfinished_write_dropped", kind="unfinished_write_dropped"}
-        values: 0 1x17
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailUnfinishedWriteDropped", alertstate="firing"}
-        eval_time: 15m
-      - expr: ALERTS{alertname="TaffrailUnfinishedWriteDropped"}
-        eval_time: 17m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailUnfinishedWriteDropped", alertstate="firing", severity="warning", cluster="unfinished_write_dropped"}
-            value: 1
-
-  - name: TaffrailRackRisk
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="rack_risk", kind="rack_risk"}
-        values: 0 1x62
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailRackRisk", alertstate="firing"}
-        eval_time: 60m
-      - expr: ALERTS{alertname="TaffrailRackRisk"}
-        eval_time: 62m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailRackRisk", alertstate="firing", severity="warning", cluster="rack_risk"}
-            value: 1
-
-  - name: TaffrailUpgradeNotFinalized waits. Simulating its 7 days would take too long
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="upgrade_not_finalized", kind="upgrade_not_finalized"}
-        values: 0 1x7
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailUpgradeNotFinalized", alertstate="firing"}
-        eval_time: 5m
-      - expr: ALERTS{alertname="TaffrailUpgradeNotFinalized"}
-        eval_time: 7m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailUpgradeNotFinalized", alertstate="pending", severity="warning", cluster="upgrade_not_finalized"}
-            value: 1
-
-  - name: TaffrailKafkaConsumersStopped
-    interval: 1m
-    input_series:
-      - series: taffrail_kafka_unreadable_partitions{instance="n1:9652"}
-        values: 0 1x3
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailKafkaConsumersStopped", alertstate="firing"}
-        eval_time: 1m
-      - expr: ALERTS{alertname="TaffrailKafkaConsumersStopped"}
-        eval_time: 3m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailKafkaConsumersStopped", alertstate="firing", severity="critical", instance="n1:9652"}
-            value: 1
-
-  - name: TaffrailKafkaBatchLimit
-    interval: 1m
-    input_series:
-      - series: taffrail_health_findings{cluster="kafka_batch_limit", kind="kafka_batch_limit"}
-        values: 0 1x17
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing"}
-        eval_time: 15m
-      - expr: ALERTS{alertname="TaffrailKafkaBatchLimit"}
-        eval_time: 17m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing", severity="warning", cluster="kafka_batch_limit"}
-            value: 1
-
-  - name: TaffrailQueueDeadLetters
-    interval: 1m
-    input_series:
-      - series: taffrail_queue_dead_letters{instance="n1:9652", queue="mail"}
-        values: 0 1x62
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailQueueDeadLetters", alertstate="firing"}
-        eval_time: 60m
-      - expr: ALERTS{alertname="TaffrailQueueDeadLetters"}
-        eval_time: 62m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailQueueDeadLetters", alertstate="firing", severity="warning", queue="mail"}
-            value: 1
-
-  - name: TaffrailQueueDeadLettersExpired
-    interval: 1m
-    input_series:
-      - series: taffrail_queue_dead_letters_expired_total{instance="n1:9652", queue="mail"}
-        values: 0 1x3
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailQueueDeadLettersExpired", alertstate="firing"}
-        eval_time: 1m
-      - expr: ALERTS{alertname="TaffrailQueueDeadLettersExpired"}
-        eval_time: 3m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailQueueDeadLettersExpired", alertstate="firing", severity="warning", queue="mail"}
-            value: 1
-
-  - name: TaffrailClientCertificateExpiresSoon
-    interval: 1m
-    input_series:
-      - series: taffrail_tls_client_certificates_expiring{instance="n1:9652"}
-        values: 0 1x7
-    promql_expr_test:
-      - expr: ALERTS{alertname="TaffrailClientCertificateExpiresSoon", alertstate="firing"}
-        eval_time: 5m
-      - expr: ALERTS{alertname="TaffrailClientCertificateExpiresSoon"}
-        eval_time: 7m
-        exp_samples:
-          - labels: ALERTS{alertname="TaffrailClientCertificateExpiresSoon", alertstate="firing", severity="warning", instance="n1:9652"}
-            value: 1
-
   - name: a sweep has found a missing object, which no reader has met
     interval: 1m
     input_series:
@@ -669,12 +471,145 @@ tests:
           - labels: ALERTS{alertname="TaffrailQueueNearRetention", alertstate="firing", severity="warning", queue="mail"}
             value: 1
 
-  - name: TaffrailSecurityReloadFailing
+  - name: findings of health, dead letters and certificates. The 7 days of an upgrade would take too long, so it is only pending
     interval: 1m
     input_series:
+      - series: taffrail_health_findings{cluster="no_brokers", kind="no_brokers"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="controller_silent", kind="controller_silent"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="two_controllers", kind="two_controllers"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="shared_node_id", kind="shared_node_id"}
+        values: 0 1x3
+      - series: taffrail_health_findings{cluster="moves_stalled", kind="moves_stalled"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="decommission_stuck", kind="decommission_stuck"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="copies_paused", kind="copies_paused"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="replicas_faulty", kind="replicas_faulty"}
+        values: 0 1x62
+      - series: taffrail_health_findings{cluster="repairs_throttled", kind="repairs_throttled"}
+        values: 0 1x62
+      - series: taffrail_health_findings{cluster="unfinished_write_dropped", kind="unfinished_write_dropped"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="rack_risk", kind="rack_risk"}
+        values: 0 1x62
+      - series: taffrail_health_findings{cluster="upgrade_not_finalized", kind="upgrade_not_finalized"}
+        values: 0 1x7
+      - series: taffrail_kafka_unreadable_partitions{instance="n1:9652"}
+        values: 0 1x3
+      - series: taffrail_health_findings{cluster="kafka_batch_limit", kind="kafka_batch_limit"}
+        values: 0 1x17
+      - series: taffrail_queue_dead_letters{instance="n1:9652", queue="mail"}
+        values: 0 1x62
+      - series: taffrail_queue_dead_letters_expired_total{instance="n1:9652", queue="mail"}
+        values: 0 1x3
+      - series: taffrail_tls_client_certificates_expiring{instance="n1:9652"}
+        values: 0 1x7
       - series: taffrail_security_reload_failing{instance="n1:9652"}
         values: 0 1x12
     promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailNoBrokers", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailNoBrokers"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailNoBrokers", alertstate="firing", severity="warning", cluster="no_brokers"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailControllersAtRisk"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing", severity="warning", cluster="controller_silent"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailControllersAtRisk", alertstate="firing", severity="warning", cluster="two_controllers"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailSharedNodeId", alertstate="firing"}
+        eval_time: 1m
+      - expr: ALERTS{alertname="TaffrailSharedNodeId"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailSharedNodeId", alertstate="firing", severity="warning", cluster="shared_node_id"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailMovesStuck"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="moves_stalled"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="decommission_stuck"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailMovesStuck", alertstate="firing", severity="warning", cluster="copies_paused"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing"}
+        eval_time: 60m
+      - expr: ALERTS{alertname="TaffrailRepairsSlow"}
+        eval_time: 62m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing", severity="warning", cluster="replicas_faulty"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailRepairsSlow", alertstate="firing", severity="warning", cluster="repairs_throttled"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailUnfinishedWriteDropped", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailUnfinishedWriteDropped"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailUnfinishedWriteDropped", alertstate="firing", severity="warning", cluster="unfinished_write_dropped"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailRackRisk", alertstate="firing"}
+        eval_time: 60m
+      - expr: ALERTS{alertname="TaffrailRackRisk"}
+        eval_time: 62m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailRackRisk", alertstate="firing", severity="warning", cluster="rack_risk"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailUpgradeNotFinalized", alertstate="firing"}
+        eval_time: 5m
+      - expr: ALERTS{alertname="TaffrailUpgradeNotFinalized"}
+        eval_time: 7m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailUpgradeNotFinalized", alertstate="pending", severity="warning", cluster="upgrade_not_finalized"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailKafkaConsumersStopped", alertstate="firing"}
+        eval_time: 1m
+      - expr: ALERTS{alertname="TaffrailKafkaConsumersStopped"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailKafkaConsumersStopped", alertstate="firing", severity="critical", instance="n1:9652"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailKafkaBatchLimit"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing", severity="warning", cluster="kafka_batch_limit"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailQueueDeadLetters", alertstate="firing"}
+        eval_time: 60m
+      - expr: ALERTS{alertname="TaffrailQueueDeadLetters"}
+        eval_time: 62m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailQueueDeadLetters", alertstate="firing", severity="warning", queue="mail"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailQueueDeadLettersExpired", alertstate="firing"}
+        eval_time: 1m
+      - expr: ALERTS{alertname="TaffrailQueueDeadLettersExpired"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailQueueDeadLettersExpired", alertstate="firing", severity="warning", queue="mail"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailClientCertificateExpiresSoon", alertstate="firing"}
+        eval_time: 5m
+      - expr: ALERTS{alertname="TaffrailClientCertificateExpiresSoon"}
+        eval_time: 7m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailClientCertificateExpiresSoon", alertstate="firing", severity="warning", instance="n1:9652"}
+            value: 1
       - expr: ALERTS{alertname="TaffrailSecurityReloadFailing", alertstate="firing"}
         eval_time: 10m
       - expr: ALERTS{alertname="TaffrailSecurityReloadFailing"}

@@ -8,6 +8,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
@@ -21,6 +22,7 @@ import io.taffrail.kafka.protocol.RequestMetrics;
 import io.taffrail.kafka.protocol.Services;
 import io.taffrail.kafka.protocol.Session;
 import io.taffrail.kafka.protocol.SilentProducers;
+import io.taffrail.kafka.protocol.UnreadableBatches;
 import io.taffrail.kafka.server.Listener;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -32,6 +34,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -53,6 +56,7 @@ public final class KafkaGateway implements AutoCloseable {
     private final Brokers brokers;
     private final Coordinator coordinator;
     private final SilentProducers silentProducers = new SilentProducers();
+    private final UnreadableBatches unreadable = new UnreadableBatches();
     private final ScheduledExecutorService groupThread =
             Executors.newSingleThreadScheduledExecutor(
                     new DefaultThreadFactory("kafka-groups", true));
@@ -118,7 +122,7 @@ public final class KafkaGateway implements AutoCloseable {
                         Runtime.getRuntime().maxMemory(),
                         port -> gateways(settings, port));
         gateway.every(FILE_CHECK_S, files::refresh);
-        gateway.serve(files::authorization, settings.createsTopics(), registry);
+        gateway.serve(files::authorization, settings.createsTopics(), () -> true, registry);
         return gateway;
     }
 
@@ -138,7 +142,7 @@ public final class KafkaGateway implements AutoCloseable {
                         tls,
                         settings.heapBytes(),
                         port -> nodes);
-        gateway.serve(Optional::empty, settings.createsTopics(), registry);
+        gateway.serve(Optional::empty, settings.createsTopics(), settings.hasJoined(), registry);
         LOG.info(
                 "serving Kafka's protocol on {}, advertised as {}",
                 settings.listen(),
@@ -183,6 +187,7 @@ public final class KafkaGateway implements AutoCloseable {
     private void serve(
             Supplier<Optional<String>> authorization,
             boolean createsTopics,
+            BooleanSupplier isReady,
             MeterRegistry registry) {
         every(1, brokers::connect);
         if (peers instanceof Gateways gateways) {
@@ -201,14 +206,21 @@ public final class KafkaGateway implements AutoCloseable {
                         peers,
                         new ProducerIds(),
                         silentProducers,
+                        unreadable,
                         new RequestMetrics(registry),
                         memory,
                         tls.listener().isPresent(),
                         createsTopics);
-        listener.accept(channel -> new Session(services, channel));
+        listener.accept(channel -> new Session(services, channel), isReady);
     }
 
     private void registerGauges(MeterRegistry registry) {
+        Gauge.builder(
+                        "taffrail.kafka.unreadable.partitions",
+                        () -> unreadable.count(System.nanoTime()))
+                .description(
+                        "Partitions in which Kafka's consumers have met a batch that is too large, in the last 5 minutes")
+                .register(registry);
         Gauge.builder("taffrail.kafka.connections", listener::connectionCount)
                 .description("Open connections of Kafka's clients")
                 .register(registry);
@@ -227,6 +239,16 @@ public final class KafkaGateway implements AutoCloseable {
     /** Returns the address for Kafka's clients. */
     public HostPort address() {
         return peers.self().address();
+    }
+
+    /** Returns the size of the largest stored batch that clients can write and read. */
+    public int maxBatchBytes() {
+        return memory.maxBatchBytes();
+    }
+
+    /** Returns the notices for the cluster's health. */
+    public List<HealthProblem> notices() {
+        return unreadable.notice(peers.self().id(), System.nanoTime()).stream().toList();
     }
 
     /** Waits until the gateway is closed. */

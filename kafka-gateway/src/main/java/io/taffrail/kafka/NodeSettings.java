@@ -4,6 +4,7 @@ package io.taffrail.kafka;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.model.HostPort;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -12,6 +13,7 @@ import java.util.function.Supplier;
  * @param api address of that node
  * @param certificate returns the certificate that the node shows; empty if clients need no identity
  * @param heapBytes part of the heap that the gateway divides
+ * @param hasJoined returns whether the broker has taken up its partitions since its start
  */
 public record NodeSettings(
         int brokerId,
@@ -20,4 +22,5 @@ public record NodeSettings(
         HostPort advertised,
         boolean createsTopics,
         Optional<Supplier<TlsIdentity>> certificate,
-        long heapBytes) {}
+        long heapBytes,
+        BooleanSupplier hasJoined) {}

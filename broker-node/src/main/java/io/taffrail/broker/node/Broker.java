@@ -144,6 +144,11 @@ public final class Broker implements AutoCloseable {
         return services.allocator();
     }
 
+    /** Calls {@link Readiness#hasJoined}. */
+    boolean hasJoined() {
+        return membership.readiness().hasJoined();
+    }
+
     /** Returns the reasons why this broker is not ready, or an empty list if it is. */
     public List<String> notReadyReasons() {
         return membership.readiness().missing();

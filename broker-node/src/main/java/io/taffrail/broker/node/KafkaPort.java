@@ -3,9 +3,12 @@ package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -19,6 +22,7 @@ public interface KafkaPort extends AutoCloseable {
      * @param api address at which this machine reaches the node's API
      * @param certificate returns the certificate that the API shows; empty if clients need no
      *     identity
+     * @param hasJoined returns whether the broker has taken up its partitions since its start
      */
     record Site(
             int brokerId,
@@ -28,12 +32,19 @@ public interface KafkaPort extends AutoCloseable {
             boolean createsTopics,
             Optional<Supplier<TlsIdentity>> certificate,
             long heapBytes,
+            BooleanSupplier hasJoined,
             MeterRegistry registry) {}
 
     /** Function that starts it. */
     interface Starter {
         KafkaPort start(Site site) throws IOException;
     }
+
+    /** Returns the size of the largest stored batch that its clients can write and read. */
+    int maxBatchBytes();
+
+    /** Returns its notices for the cluster's health, without blocking. */
+    List<HealthProblem> notices();
 
     /** Leaves its groups to other brokers. Blocks. */
     void handOverGroups();

@@ -4,6 +4,7 @@ package io.taffrail.broker.node;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.taffrail.broker.admin.KafkaBatchLimit;
 import io.taffrail.broker.config.ControllerAddress;
 import io.taffrail.broker.config.KafkaConfig;
 import io.taffrail.broker.config.NodeConfig;
@@ -381,11 +382,23 @@ public final class Node implements AutoCloseable {
         try {
             kafka = Optional.of(starter.start(kafkaSite(config.listen().kafka().get())));
             started.add(kafka.get());
+            watchKafka(kafka.get(), broker.get());
         } catch (IOException e) {
             stop();
             throw new NodeStartException(
                     e.getMessage() + ". Choose another address with kafka.listen", e);
         }
+    }
+
+    private void watchKafka(KafkaPort port, Broker own) {
+        own.addNotices(port::notices);
+        own.addNotices(
+                () ->
+                        KafkaBatchLimit.notices(
+                                image(),
+                                config.topics().defaults(),
+                                config.nodeId(),
+                                port.maxBatchBytes()));
     }
 
     private KafkaPort.Site kafkaSite(KafkaConfig wanted) throws IOException {
@@ -402,6 +415,7 @@ public final class Node implements AutoCloseable {
                 security.filter(secured -> !secured.config().acceptsPlaintext())
                         .map(secured -> secured::shown),
                 config.limits().memory().kafkaBytes(),
+                broker.orElseThrow()::hasJoined,
                 registry);
     }
 

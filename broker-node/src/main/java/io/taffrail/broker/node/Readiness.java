@@ -27,6 +27,7 @@ final class Readiness {
     private final Supplier<Optional<String>> diskProblem;
     private volatile boolean inEffect; // the first image since the registration is applied
     private volatile boolean wasInSync; // all replicas, once since the start
+    private volatile boolean joined;
     private volatile boolean stopping;
 
     /**
@@ -72,6 +73,19 @@ final class Readiness {
         return inEffect && faults.allReported();
     }
 
+    /**
+     * Returns whether the broker has been alive with its leaderships, once since the start. Unlike
+     * readiness, that depends on no other broker.
+     */
+    boolean hasJoined() {
+        if (inEffect
+                && !session.fenced()
+                && cluster.image().version().index() >= session.unfencedIndex()) {
+            joined = true;
+        }
+        return joined;
+    }
+
     /** Returns the reason why the broker is not ready, or an empty list if it is. */
     List<String> missing() {
         return firstMissing().map(List::of).orElse(List.of());
@@ -101,6 +115,7 @@ final class Readiness {
         if (cluster.image().version().index() < session.unfencedIndex()) {
             return Optional.of("waiting for metadata about the partitions that this broker leads");
         }
+        joined = true;
         Optional<String> unreached = reach.check(); // goes on while the replicas catch up
         return (wasInSync
                         ? Optional.<String>empty()

@@ -66,7 +66,12 @@ class HealthAlertsTest {
                     Map.entry(HealthKind.DAMAGE_FOUND, "taffrail_replicas_recently_damaged"),
                     Map.entry(HealthKind.JOURNAL_NOT_IN_USE, "taffrail_journal_state"),
                     Map.entry(HealthKind.COMPACTION_FAILING, "taffrail_compaction_failing_logs"),
-                    Map.entry(HealthKind.CLIENT_CERTIFICATES_EXPIRING, "taffrail_tls_client_certificates_expiring"), Map.entry(HealthKind.SECURITY_RELOAD_FAILING, "taffrail_security_reload_failing"), Map.entry(HealthKind.QUEUE_HELD_UP, "taffrail_queue_held_up"),
+                    Map.entry(
+                            HealthKind.CLIENT_CERTIFICATES_EXPIRING,
+                            "taffrail_tls_client_certificates_expiring"),
+                    Map.entry(
+                            HealthKind.SECURITY_RELOAD_FAILING, "taffrail_security_reload_failing"),
+                    Map.entry(HealthKind.QUEUE_HELD_UP, "taffrail_queue_held_up"),
                     Map.entry(HealthKind.TIER_STORE_FAILING, "taffrail_tier_store_available"),
                     Map.entry(HealthKind.TIER_UPLOADS_BEHIND, "taffrail_tier_upload_lag_seconds"),
                     Map.entry(

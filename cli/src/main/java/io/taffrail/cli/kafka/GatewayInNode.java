@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.kafka;
 
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.broker.node.KafkaPort;
 import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.kafka.NodeSettings;
 import java.io.IOException;
+import java.util.List;
 
 /** Gateway that serves {@code kafka.listen}. */
 public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
@@ -18,8 +20,19 @@ public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
                                 site.advertised(),
                                 site.createsTopics(),
                                 site.certificate(),
-                                site.heapBytes()),
+                                site.heapBytes(),
+                                site.hasJoined()),
                         site.registry()));
+    }
+
+    @Override
+    public int maxBatchBytes() {
+        return gateway.maxBatchBytes();
+    }
+
+    @Override
+    public List<HealthProblem> notices() {
+        return gateway.notices();
     }
 
     @Override

@@ -3,6 +3,8 @@ package io.taffrail.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.PlainJWT;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
@@ -10,8 +12,10 @@ import io.taffrail.node.Taffrail;
 import io.taffrail.testsupport.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import javax.net.SocketFactory;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -33,6 +37,53 @@ class KafkaAnswersIT {
             assertThat(Scenario.run(gateway.clients()))
                     .containsExactlyElementsOf(Files.readAllLines(ANSWERS));
             assertThat(gateway.log()).doesNotContain("ERROR", "WARN");
+        }
+    }
+
+    /** SecuredGatewayIT and KafkaListenIT make the same checks of a node. */
+    @Test
+    @Tag("soak")
+    void kafkaPassesTheChecksOfSignInAndOfTheFirstRequests() throws Exception {
+        HostPort plain = FreePorts.next();
+        HostPort secured = FreePorts.next();
+        String token =
+                new PlainJWT(
+                                new JWTClaimsSet.Builder()
+                                        .subject("shop")
+                                        .claim(
+                                                "exp",
+                                                Instant.now().plusSeconds(3_600).getEpochSecond())
+                                        .build())
+                        .serialize();
+        String login =
+                "listener.name.sasl_plaintext.%1$s.sasl.jaas.config=org.apache.kafka.common.security.%1$s.%2$sLoginModule required %3$s=\"%4$s\";";
+        Path home = folder.resolve("kafka");
+        KafkaJars jars = KafkaJars.fetch(folder.resolve("jars"), "kafka_2.13");
+        Process kafka =
+                jars.startBroker(
+                        home,
+                        plain,
+                        "listeners=PLAINTEXT://%s,SASL_PLAINTEXT://%s,CONTROLLER://%%s"
+                                .formatted(plain, secured),
+                        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT",
+                        "sasl.enabled.mechanisms=PLAIN,OAUTHBEARER",
+                        login.formatted("plain", "Plain", "user_shop", token),
+                        login.formatted(
+                                "oauthbearer",
+                                "OAuthBearer",
+                                "unsecuredLoginStringClaim_sub",
+                                "broker"));
+        try {
+            new KafkaClients(Map.of("bootstrap.servers", plain.toString()))
+                    .createTopic("first", 1, Map.of());
+            new SignIns(secured, SocketFactory.getDefault()).check(token);
+
+            kafka.destroy();
+            kafka.waitFor();
+            kafka = jars.startBrokerAgain(home);
+            FirstRequests.check(plain, "first").get();
+        } finally {
+            kafka.destroyForcibly().waitFor();
         }
     }
 

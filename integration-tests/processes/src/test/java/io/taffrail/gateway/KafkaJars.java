@@ -9,6 +9,7 @@ import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -69,8 +70,12 @@ record KafkaJars(Path folder) {
                 .start();
     }
 
-    /** Starts a cluster of one broker. */
-    Process startBroker(Path home, HostPort address) throws IOException, InterruptedException {
+    /**
+     * Starts a cluster of one broker. Further settings replace its own, and can name the address of
+     * the controller as %s.
+     */
+    Process startBroker(Path home, HostPort address, String... more)
+            throws IOException, InterruptedException {
         HostPort controller = FreePorts.next();
         Path settings =
                 Files.write(
@@ -93,6 +98,10 @@ record KafkaJars(Path folder) {
                                 "log.initial.task.delay.ms=100",
                                 "log.retention.check.interval.ms=200",
                                 "auto.create.topics.enable=false"));
+        for (String line : more) {
+            Files.writeString(
+                    settings, line.formatted(controller) + "\n", StandardOpenOption.APPEND);
+        }
         Path log = home.resolve("server.log");
         assertThat(
                         start(

@@ -36,6 +36,7 @@ import io.taffrail.node.Taffrail;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -86,6 +87,7 @@ class KafkaListenIT {
                                 .toList(),
                         List.of(
                                 "kafka.listen=" + ADDRESS,
+                                "kafka.auto.create.topics=true",
                                 "node.id=7",
                                 "rack=north",
                                 "api.connection.max.age.ms=1000",
@@ -162,6 +164,79 @@ class KafkaListenIT {
                                 .findValue("partition_size")
                                 .asInt())
                 .isPositive();
+    }
+
+    private JsonNode askToCreate(int version, String topic) throws IOException {
+        return wire.call(
+                ApiKeys.METADATA,
+                version,
+                fields("topics", fields("name", topic), "allow_auto_topic_creation", true));
+    }
+
+    @Test
+    void metadataNamesTheLeaderOfATopicThatItCreates() throws IOException {
+        for (int version : List.of(0, 12)) {
+            assertThat(
+                            done(askToCreate(version, "demanded-" + version))
+                                    .findValue("leader_id")
+                                    .asInt())
+                    .isEqualTo(7);
+        }
+    }
+
+    @Test
+    void kafkasInternalTopicsNeverExist() throws Exception {
+        new Taffrail(folder, node.api())
+                .runHere("topic", "create", "__share_group_state")
+                .requireDone();
+        for (String name :
+                List.of("__consumer_offsets", "__transaction_state", "__share_group_state")) {
+            assertThat(error(askToCreate(12, name))).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            assertThat(error(wire.call(ApiKeys.CREATE_TOPICS, 7, createTopics(topic(name, 1, 1)))))
+                    .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+            assertThat(wire.call(ApiKeys.METADATA, 12, fields()).findValuesAsText("name"))
+                    .doesNotContain(name);
+        }
+    }
+
+    private void storeNatively(String topic, String codec, int bytes) throws Exception {
+        Path lines = Files.write(folder.resolve("lines"), List.of("x".repeat(bytes)));
+        new Taffrail(folder, node.api())
+                .runHere("produce", topic, lines.toString(), "--compression", codec)
+                .requireDone();
+    }
+
+    @Test
+    void aConsumerReadsWhatADefaultTopicHasAccepted() throws Exception {
+        createTopic("expanding");
+        store("expanding", record("k", "first"));
+        storeNatively("expanding", "zstd", 7_500_000);
+        store("expanding", record("k", "last"));
+
+        assertThat(values("expanding", 12, 1 << 20).stream().map(String::length))
+                .containsExactly(5, 7_500_000, 4);
+    }
+
+    @Test
+    void healthAndMetricsNameATopicAndABatchAboveTheLimitOfThePort() throws Exception {
+        createTopic("bulky", "max.message.bytes=4000000");
+        storeNatively("bulky", "none", 3_000_000);
+
+        Deadline.await(
+                "the consumer stops",
+                () ->
+                        error(wire.call(ApiKeys.FETCH, 12, fetch("bulky", 0, 0, 1 << 20)))
+                                == Errors.MESSAGE_TOO_LARGE);
+
+        assertThat(new Taffrail(folder, node.api()).runHere("cluster", "health").out())
+                .contains(
+                        "max.message.bytes is higher for bulky",
+                        "cannot read bulky-0: the data at offset 0");
+        assertThat(node.get("/metrics").body())
+                .contains(
+                        "taffrail_kafka_unreadable_partitions 1",
+                        "{kind=\"kafka_batch_limit\"} 1",
+                        "{kind=\"kafka_batch_unreadable\"} 1");
     }
 
     @Test
@@ -243,6 +318,7 @@ class KafkaListenIT {
     @Test
     void aRestartKeepsTheGenerationAndAnOldEpochRewindsNothing() throws Exception {
         createTopic("kept");
+        createTopic("first");
         store("kept", record("k", "before"));
         Member member = Member.outside("kept");
         member = member.after(done(wire.call(ApiKeys.JOIN_GROUP, 3, join(member, "kept"))));
@@ -250,7 +326,9 @@ class KafkaListenIT {
 
         assertThat(node.terminate()).isZero();
         assertThat(node.log()).doesNotContain("ERROR");
+        Future<?> first = FirstRequests.check(ADDRESS, "first");
         node.start();
+        first.get();
         disconnect();
         connect();
 

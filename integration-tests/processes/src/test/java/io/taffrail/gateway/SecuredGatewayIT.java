@@ -28,6 +28,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -129,6 +130,36 @@ class SecuredGatewayIT {
             assertThatThrownBy(() -> forged.listTopics().names().get())
                     .hasCauseInstanceOf(SaslAuthenticationException.class);
         }
+    }
+
+    @Test
+    void aClientSignsInWithEachAdvertisedVersionAndFailuresAreLogged() throws Exception {
+        new SignIns(IN_NODE, SecuredNode.tls(node.anonymous()).getSocketFactory())
+                .check(token("shop"));
+
+        Deadline.await(
+                "the reason is logged",
+                () ->
+                        node.process()
+                                .log()
+                                .contains(
+                                        "failed to authenticate: sasl.mechanism is SCRAM-SHA-256"));
+        assertThat(node.process().log()).doesNotContain("mistyped");
+    }
+
+    @Test
+    void theLogNamesTheSettingThatAPlaintextClientNeeds() throws Exception {
+        try (Wire wire = new Wire(IN_NODE)) {
+            wire.send(ApiKeys.API_VERSIONS, 0, Wire.fields());
+            Deadline.await(
+                    "the setting is logged",
+                    () ->
+                            node.process()
+                                    .log()
+                                    .contains(
+                                            "but this port does: it needs security.protocol=SASL_SSL"));
+        }
+        assertThat(node.process().log()).doesNotContain("NotSslRecordException");
     }
 
     @Test

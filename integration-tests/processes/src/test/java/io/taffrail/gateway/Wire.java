@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import javax.net.SocketFactory;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -42,7 +43,11 @@ public final class Wire implements AutoCloseable {
     private final Socket socket;
 
     public Wire(HostPort address) throws IOException {
-        socket = new Socket(address.host(), address.port());
+        this(address, SocketFactory.getDefault());
+    }
+
+    Wire(HostPort address, SocketFactory sockets) throws IOException {
+        socket = sockets.createSocket(address.host(), address.port());
         socket.setSoTimeout(60_000);
         socket.setTcpNoDelay(true);
     }
@@ -81,6 +86,18 @@ public final class Wire implements AutoCloseable {
         header.writeTo(frame);
         body.writeTo(frame);
         socket.getOutputStream().write(frame.array());
+    }
+
+    /** Sends a frame without a header, and returns the content of the answer. */
+    byte[] callBare(byte[] content) throws IOException {
+        socket.getOutputStream()
+                .write(
+                        ByteBuffer.allocate(Integer.BYTES + content.length)
+                                .putInt(content.length)
+                                .put(content)
+                                .array());
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        return in.readNBytes(in.readInt());
     }
 
     JsonNode receive(ApiKeys key, int version) throws IOException {

@@ -18,8 +18,12 @@ import java.util.OptionalInt;
  * connection's thread.
  */
 public final class ReadSlot {
-    /** Converted records of one response, with the offsets of the first and the last one. */
-    public record Chunk(ByteBuffer bytes, long firstOffset, long lastOffset) {}
+    /**
+     * Converted records of one response, with the offsets of the first and the last one.
+     *
+     * @param isPartial whether the response has further batches, which must be read again
+     */
+    public record Chunk(ByteBuffer bytes, long firstOffset, long lastOffset, boolean isPartial) {}
 
     /**
      * Offsets without records between the client's position and the end of the log.

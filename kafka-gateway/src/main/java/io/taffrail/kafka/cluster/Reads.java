@@ -422,6 +422,11 @@ public final class Reads implements AutoCloseable {
             return;
         }
         chunk.ifPresent(slot.chunks::add);
+        if (chunk.isPresent() && chunk.get().isPartial()) {
+            slot.received = Position.newBuilder().setOffset(chunk.get().lastOffset() + 1).build();
+            open(slot);
+            return;
+        }
         slot.received = response.getNext();
         slot.endsWithMarker =
                 batches > 0

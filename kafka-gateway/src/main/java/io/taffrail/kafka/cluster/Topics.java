@@ -13,6 +13,7 @@ import io.taffrail.api.v1.ListTopicsRequest;
 import io.taffrail.api.v1.ListTopicsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.PartitionDescription;
+import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.ReassignmentStatus;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsRequest;
@@ -30,6 +31,9 @@ public final class Topics {
      * Topic for a broker of an earlier version, which needs one. It need not exist, or be allowed.
      */
     private static final String ANY_TOPIC = TopicEntry.GROUPS;
+
+    private static final int LEADER_LOOKS = 40;
+    private static final int LOOK_MS = 50;
 
     private Topics() {}
 
@@ -67,6 +71,35 @@ public final class Topics {
                                             .thenApply(merged.clearBrokers()::mergeFrom));
         }
         return all.thenApply(WatchTopicsResponse.Builder::build);
+    }
+
+    /**
+     * Returns the leaders of new topics once all are known, or after about 2 s. Another broker may
+     * have created them, whose metadata is ahead.
+     */
+    public static CompletableFuture<WatchTopicsResponse> awaitLeaders(
+            Caller caller, List<String> names) {
+        return awaitLeaders(caller, names, LEADER_LOOKS);
+    }
+
+    private static CompletableFuture<WatchTopicsResponse> awaitLeaders(
+            Caller caller, List<String> names, int looks) {
+        return leaders(caller, names)
+                .thenCompose(
+                        state ->
+                                looks == 0 || hasLeaders(state, names.size())
+                                        ? CompletableFuture.completedFuture(state)
+                                        : CompletableFuture.completedFuture(looks - 1)
+                                                .thenComposeAsync(
+                                                        left -> awaitLeaders(caller, names, left),
+                                                        caller.after(LOOK_MS)));
+    }
+
+    private static boolean hasLeaders(WatchTopicsResponse state, int topics) {
+        return state.getTopicsCount() == topics
+                && state.getTopicsList().stream()
+                        .flatMap(topic -> topic.getPartitionsList().stream())
+                        .allMatch(PartitionLeader::hasLeaderId);
     }
 
     private static CompletableFuture<WatchTopicsResponse> watch(Caller caller, List<String> names) {

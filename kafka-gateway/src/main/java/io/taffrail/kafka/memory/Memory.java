@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.memory;
 
+import java.util.concurrent.Semaphore;
+
 /** Division of the heap. Thread-safe. */
 public final class Memory {
     /**
@@ -12,7 +14,11 @@ public final class Memory {
     /** Kafka's socket.request.max.bytes. */
     private static final int LARGEST_REQUEST_BYTES = 100 << 20;
 
+    /** Number of batches of {@link #maxBatchBytes} that may be converted at once. */
+    public static final int CONVERSIONS = 4;
+
     private final long heapBytes;
+    private final Semaphore conversions = new Semaphore(CONVERSIONS, /* fair= */ true);
     private final Budget requests;
     private final Budget messages;
     private final Budget fetched;
@@ -60,9 +66,27 @@ public final class Memory {
         return (int) Math.min(LARGEST_REQUEST_BYTES, heapBytes / 16);
     }
 
-    /** Returns the largest size of a batch's records without compression. */
+    /**
+     * Returns the largest size of a stored batch, and of a producer's records without compression.
+     */
     public int maxBatchBytes() {
         return (int) Math.min(LARGEST_REQUEST_BYTES, heapBytes / 32);
+    }
+
+    /**
+     * Returns the largest size of a stored batch after decompression. In a node, that is the size
+     * that the node accepts.
+     */
+    public int maxExpandedBytes() {
+        return (int) Math.min(1 << 30, CONVERSIONS * heapBytes / 32);
+    }
+
+    /**
+     * Returns the permits to convert fetched batches. One above {@link #maxBatchBytes} takes them
+     * all. A holder only computes, so event loops may wait for it.
+     */
+    public Semaphore conversions() {
+        return conversions;
     }
 
     public int maxConnections() {
@@ -74,6 +98,6 @@ public final class Memory {
      * #maxBatchBytes} for a conversion.
      */
     public int threads(int processors) {
-        return Math.min(processors, 4);
+        return Math.min(processors, CONVERSIONS);
     }
 }

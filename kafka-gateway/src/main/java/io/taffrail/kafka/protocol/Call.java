@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.kafka.coordinator.Coordinator;
@@ -11,6 +13,7 @@ import io.taffrail.kafka.group.Identity;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.server.BadClientException;
 import io.taffrail.kafka.server.Conversation;
+import io.taffrail.model.PlainText;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,16 +27,22 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Request in progress. Parses it, runs its handler and encodes the response. For the connection's
  * thread.
  */
 final class Call implements Conversation.Exchange, Conversation.Response {
+    private static final Logger LOG = LoggerFactory.getLogger(Call.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(5);
+
     final Session session;
     private final ApiKeys key;
     private final short version;
@@ -43,6 +52,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     private ApiMessage response; // null until it is known
     private boolean isSilent;
     private boolean isLast;
+    private boolean isBareToken;
     private boolean finished;
     private long messageBytes;
     private long recordBytes;
@@ -64,6 +74,23 @@ final class Call implements Conversation.Exchange, Conversation.Response {
 
     static Call parse(Session session, ByteBuffer frame) {
         return parsing(() -> read(session, frame));
+    }
+
+    /** Returns the SaslAuthenticate that a token without a header stands for. */
+    static Call ofBareToken(Session session, ByteBuffer frame) {
+        byte[] token = new byte[frame.remaining()];
+        frame.get(token);
+        SaslAuthenticateRequestData request = new SaslAuthenticateRequestData().setAuthBytes(token);
+        Call call =
+                new Call(
+                        session,
+                        ApiKeys.SASL_AUTHENTICATE,
+                        (short) 0,
+                        0,
+                        "",
+                        started -> SaslAuthenticateHandler.answer(request, started));
+        call.isBareToken = true;
+        return call;
     }
 
     private static <T> T parsing(Supplier<T> step) {
@@ -181,6 +208,17 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         isLast = true;
     }
 
+    /** Ends the connection after the response. Logs why, because many clients do not show it. */
+    void refuseSignIn(String why) {
+        closeAfterResponse();
+        if (LOG_LINES.tryAcquire()) {
+            LOG.warn(
+                    "the Kafka client at {} has failed to authenticate: {}",
+                    session.clientAddress(),
+                    PlainText.line(why));
+        }
+    }
+
     /** Returns whether the connection has ended, so that further work is useless. */
     boolean isAbandoned() {
         return finished;
@@ -226,9 +264,10 @@ final class Call implements Conversation.Exchange, Conversation.Response {
 
     @Override
     public Optional<ByteBuf> encode() {
-        if (isSilent) {
+        if (isSilent || isBareToken) {
             session.services.metrics().onResponse(key, version, response);
-            return Optional.empty();
+            // An empty frame accepts a bare token. Only the end of the connection can refuse it.
+            return isSilent || isLast ? Optional.empty() : Optional.of(Unpooled.copyInt(0));
         }
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
         short headerVersion = key.responseHeaderVersion(version);

@@ -85,6 +85,9 @@ final class CreateTopicsHandler {
                     Errors.INVALID_TOPIC_EXCEPTION,
                     "a name has 1 to " + MAX_NAME_CHARS + " characters from a-z A-Z 0-9 . _ -");
         }
+        if (InternalTopics.contains(topic.name())) {
+            return refusal(Errors.INVALID_TOPIC_EXCEPTION, InternalTopics.REASON);
+        }
         if (!topic.assignments().isEmpty() && !call.peers().areBrokers()) {
             return refusal(Errors.INVALID_REPLICA_ASSIGNMENT, NO_ASSIGNMENTS);
         }

@@ -245,14 +245,21 @@ final class FetchHandler {
         return data.setRecords(records);
     }
 
-    private static Errors errorOf(Reads.Wish wish, LogFailure failure) {
+    private Errors errorOf(Reads.Wish wish, LogFailure failure) {
+        if (failure.error() == LogError.BATCH_TOO_LARGE) {
+            call.session
+                    .services
+                    .unreadable()
+                    .add(wish.partition(), failure.message(), System.nanoTime());
+        }
         if (failure.error() == LogError.BATCH_TOO_LARGE
                 && LOG_LINES.tryAcquire()) { // the response has no room for a message
             LOG.warn(
-                    "a consumer cannot read partition {} of {}: {}. The gateway needs a heap of 32 times the largest batch, and a node with kafka.listen 128 times",
+                    "a consumer cannot read partition {} of {}: {}. {}",
                     wish.partition().number(),
                     PlainText.line(wish.partition().topic()),
-                    failure.message());
+                    failure.message(),
+                    UnreadableBatches.REMEDY);
         }
         if (failure.error() == LogError.CORRUPT_LOG && LOG_LINES.tryAcquire()) {
             LOG.warn(

@@ -39,11 +39,18 @@ final class MetadataHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataHandler.class);
     private static final RateLimiter HINTS = RateLimiter.create(1.0 / 600);
 
+    private static final RateLimiter INTERNAL_HINTS = RateLimiter.create(1.0 / 600);
+
     private MetadataHandler() {}
 
     static CompletableFuture<MetadataResponseData> answer(MetadataRequestData request, Call call) {
         if (request.topics() == null || (request.topics().isEmpty() && call.version() == 0)) {
             return Topics.names(call.caller())
+                    .thenApply(
+                            names ->
+                                    names.stream()
+                                            .filter(name -> !InternalTopics.contains(name))
+                                            .toList())
                     .thenCompose(names -> describe(call, names))
                     .thenApply(
                             response -> {
@@ -61,6 +68,8 @@ final class MetadataHandler {
         for (MetadataRequestTopic topic : request.topics()) {
             if (!topic.topicId().equals(Uuid.ZERO_UUID) || topic.name() == null) {
                 byId.add(topic);
+            } else if (InternalTopics.contains(topic.name())) {
+                refused.add(refuseInternal(topic.name()));
             } else if (Topic.isValid(topic.name())) {
                 names.add(topic.name());
             } else {
@@ -94,6 +103,13 @@ final class MetadataHandler {
                             response.topics().addAll(refused);
                             return response;
                         });
+    }
+
+    private static MetadataResponseTopic refuseInternal(String name) {
+        if (INTERNAL_HINTS.tryAcquire()) {
+            LOG.warn("a Kafka client asks for topic {}: {}", name, InternalTopics.REASON);
+        }
+        return failed(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     private static void hintAtCreation(MetadataResponseData response, Call call) {
@@ -206,7 +222,10 @@ final class MetadataHandler {
         return failed(name, TopicIds.errorOf(Failures.of(thrown))).setTopicId(byId.topicId());
     }
 
-    /** Creates the unknown topics with the cluster's defaults. The client asks again for them. */
+    /**
+     * Creates the unknown topics with the cluster's defaults. Answers with their leaders, because
+     * each error that could mean "ask again" fails the first send of some client.
+     */
     private static CompletableFuture<MetadataResponseData> createMissing(
             Call call, MetadataResponseData response) {
         List<MetadataResponseTopic> missing =
@@ -216,7 +235,40 @@ final class MetadataHandler {
                                         topic.errorCode()
                                                 == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
                         .toList();
-        return call.each(missing, topic -> create(call, topic)).thenApply(done -> response);
+        return call.each(missing, topic -> create(call, topic))
+                .thenCompose(done -> withCreated(call, response));
+    }
+
+    private static CompletableFuture<MetadataResponseData> withCreated(
+            Call call, MetadataResponseData response) {
+        List<String> created =
+                response.topics().stream()
+                        .filter(topic -> topic.errorCode() == Errors.LEADER_NOT_AVAILABLE.code())
+                        .map(MetadataResponseTopic::name)
+                        .toList();
+        if (created.isEmpty()) {
+            return CompletableFuture.completedFuture(response);
+        }
+        return Topics.awaitLeaders(call.caller(), created)
+                .thenApply(
+                        state -> {
+                            MetadataResponseData later = response(created, state, call.peers());
+                            for (MetadataResponseTopic topic : later.topics()) {
+                                if (topic.errorCode() == Errors.NONE.code()) {
+                                    response.topics()
+                                            .find(topic.name())
+                                            .setErrorCode(topic.errorCode())
+                                            .setTopicId(topic.topicId())
+                                            .setPartitions(topic.partitions());
+                                }
+                            }
+                            for (MetadataResponseBroker broker : later.brokers()) {
+                                if (response.brokers().find(broker.nodeId()) == null) {
+                                    response.brokers().add(broker.duplicate());
+                                }
+                            }
+                            return response;
+                        });
     }
 
     private static CompletableFuture<MetadataResponseTopic> create(

@@ -5,6 +5,7 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.kafka.cluster.ReadSlot;
 import io.taffrail.kafka.cluster.Reads;
+import io.taffrail.kafka.memory.Memory;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -41,6 +42,9 @@ final class OutgoingRecords implements Reads.Converter {
     /** Usual growth of a record, mostly by its offset. */
     private static final int GROWTH_BYTES = 4;
 
+    /** Size from which converted records are passed to the codec. */
+    private static final int PIECE_BYTES = 256 << 10;
+
     /** Offsets and times of the records of one batch that are sent. */
     private static final class Span {
         int count;
@@ -48,6 +52,7 @@ final class OutgoingRecords implements Reads.Converter {
         long lastOffset;
         long firstMs;
         long maxMs = NONE;
+        boolean wasLarge;
 
         void add(long offset, long timestampMs) {
             if (count++ == 0) {
@@ -59,11 +64,10 @@ final class OutgoingRecords implements Reads.Converter {
         }
     }
 
-    private final int maxBytes;
+    private final Memory memory;
 
-    /** Creates a converter for batches whose records have at most this size without compression. */
-    OutgoingRecords(int maxBytes) {
-        this.maxBytes = maxBytes;
+    OutgoingRecords(Memory memory) {
+        this.memory = memory;
     }
 
     @Override
@@ -80,14 +84,32 @@ final class OutgoingRecords implements Reads.Converter {
                                                         + GROWTH_BYTES * batch.getRecordCount())
                                 .sum());
         Span all = new Span();
+        boolean isPartial = false;
         for (RecordBatch batch : response.getBatchesList()) {
-            Span sent =
-                    batch.getRecordCount() == 0
-                            ? new Span()
-                            : append(out, batch, fromOffset, usesAppendTime);
+            if (batch.getRecordCount() == 0) {
+                continue;
+            }
+            // A small response can have hundreds of large batches, which would block the thread.
+            int start = out.position();
+            if (all.wasLarge || start > memory.maxBatchBytes()) {
+                isPartial = true;
+                break;
+            }
+            Span sent;
+            try {
+                sent = appendInTurn(out, batch, fromOffset, usesAppendTime);
+            } catch (RefusedException e) {
+                if (all.count == 0) {
+                    throw e;
+                }
+                out.position(start); // the client gets the records before it first
+                isPartial = true;
+                break;
+            }
             if (sent.count > 0) {
                 all.add(sent.firstOffset, sent.firstMs);
                 all.add(sent.lastOffset, sent.maxMs);
+                all.wasLarge = sent.wasLarge;
             }
         }
         if (all.count == 0) {
@@ -98,7 +120,37 @@ final class OutgoingRecords implements Reads.Converter {
         if (converted.capacity() > 2 * converted.limit()) {
             converted = ByteBuffer.allocate(converted.limit()).put(converted).flip();
         }
-        return Optional.of(new ReadSlot.Chunk(converted, all.firstOffset, all.lastOffset));
+        return Optional.of(
+                new ReadSlot.Chunk(converted, all.firstOffset, all.lastOffset, isPartial));
+    }
+
+    /** Appends a batch. One that turns out to be large waits until no other thread converts any. */
+    private Span appendInTurn(
+            ByteBufferOutputStream out, RecordBatch batch, long fromOffset, boolean usesAppendTime)
+            throws RefusedException {
+        for (boolean isLarge = false; ; isLarge = true) {
+            int permits = isLarge ? Memory.CONVERSIONS : 1;
+            memory.conversions().acquireUninterruptibly(permits);
+            try {
+                Span sent =
+                        append(
+                                out,
+                                batch,
+                                fromOffset,
+                                usesAppendTime,
+                                isLarge ? memory.maxExpandedBytes() : memory.maxBatchBytes());
+                sent.wasLarge = isLarge;
+                return sent;
+            } catch (CorruptRecordsException e) {
+                if (isLarge) {
+                    throw tooLarge(
+                            "the batch at offset %d cannot be converted: %s"
+                                    .formatted(batch.getBaseOffset(), e.getMessage()));
+                }
+            } finally {
+                memory.conversions().release(permits);
+            }
+        }
     }
 
     /**
@@ -106,26 +158,28 @@ final class OutgoingRecords implements Reads.Converter {
      * has removed that record.
      */
     private Span append(
-            ByteBufferOutputStream out, RecordBatch batch, long fromOffset, boolean usesAppendTime)
-            throws RefusedException {
+            ByteBufferOutputStream out,
+            RecordBatch batch,
+            long fromOffset,
+            boolean usesAppendTime,
+            int maxBytes)
+            throws RefusedException, CorruptRecordsException {
         Compression codec = Compression.byId(batch.getCompressionValue()).orElseThrow();
         CompressionType type = CompressionType.valueOf(codec.name());
-        ByteBuffer stored = decompress(codec, batch);
+        ByteBuffer stored = codec.decompress(batch.getRecords().asReadOnlyByteBuffer(), maxBytes);
         int start = out.position();
         out.position(start + HEADER_BYTES);
-        ByteBufferOutputStream plain =
-                codec == Compression.NONE
-                        ? out
-                        : new ByteBufferOutputStream(
-                                stored.remaining() + GROWTH_BYTES * batch.getRecordCount());
-        Span span = writeRecords(plain, batch, new RecordCursor(stored), fromOffset);
+        Span span = new Span();
+        if (codec == Compression.NONE) {
+            writeRecords(out, batch, new RecordCursor(stored), fromOffset, span, Integer.MAX_VALUE);
+        } else {
+            compress(out, type, batch, stored, fromOffset, span);
+        }
         if (span.count == 0) {
             out.position(start);
             return span;
         }
-        if (codec != Compression.NONE) {
-            compress(type, plain.buffer(), out);
-        }
+
         int end = out.position();
         DefaultRecordBatch.writeHeader(
                 out.buffer().position(start),
@@ -149,30 +203,54 @@ final class OutgoingRecords implements Reads.Converter {
         return span;
     }
 
-    private ByteBuffer decompress(Compression codec, RecordBatch batch) throws RefusedException {
-        try {
-            return codec.decompress(batch.getRecords().asReadOnlyByteBuffer(), maxBytes);
-        } catch (CorruptRecordsException e) {
-            throw tooLarge(
-                    "the batch at offset %d cannot be converted: %s"
-                            .formatted(batch.getBaseOffset(), e.getMessage()));
-        }
-    }
-
-    private static void compress(
-            CompressionType type, ByteBuffer plain, ByteBufferOutputStream out) {
+    /**
+     * Compresses piece by piece, because tiny records are five times as large in Kafka's format.
+     */
+    private void compress(
+            ByteBufferOutputStream out,
+            CompressionType type,
+            RecordBatch batch,
+            ByteBuffer stored,
+            long fromOffset,
+            Span span)
+            throws RefusedException {
+        RecordCursor record = new RecordCursor(stored);
+        ByteBufferOutputStream plain =
+                new ByteBufferOutputStream(
+                        (int)
+                                Math.min(
+                                        2 * PIECE_BYTES,
+                                        stored.remaining()
+                                                + (long) GROWTH_BYTES * batch.getRecordCount()));
         try (OutputStream compressing = kafkaCodec(type).wrapForOutput(out, FORMAT)) {
-            compressing.write(plain.array(), plain.arrayOffset(), plain.position());
+            do {
+                plain.position(0);
+                writeRecords(plain, batch, record, fromOffset, span, PIECE_BYTES);
+                compressing.write(
+                        plain.buffer().array(), plain.buffer().arrayOffset(), plain.position());
+                if (out.position() > memory.maxExpandedBytes()) {
+                    throw tooLarge(
+                            "the batch at offset %d has more than %d bytes in Kafka's format"
+                                    .formatted(batch.getBaseOffset(), memory.maxExpandedBytes()));
+                }
+            } while (plain.position() >= PIECE_BYTES);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    private static Span writeRecords(
-            ByteBufferOutputStream out, RecordBatch batch, RecordCursor record, long fromOffset)
+    /**
+     * Writes the next records until the stream has reached a position, and adds them to the span.
+     */
+    private static void writeRecords(
+            ByteBufferOutputStream out,
+            RecordBatch batch,
+            RecordCursor record,
+            long fromOffset,
+            Span span,
+            int endPosition)
             throws RefusedException {
-        Span span = new Span();
-        while (record.next()) {
+        while (out.position() < endPosition && record.next()) {
             long offset = batch.getBaseOffset() + record.offsetDelta();
             if (record.headerCount() > IncomingRecords.MAX_HEADERS) {
                 throw tooLarge(
@@ -188,7 +266,6 @@ final class OutgoingRecords implements Reads.Converter {
                         out, record, (int) (offset - span.firstOffset), timestampMs - span.firstMs);
             }
         }
-        return span;
     }
 
     private static void writeRecord(

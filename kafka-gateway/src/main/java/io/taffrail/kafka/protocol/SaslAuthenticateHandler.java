@@ -89,7 +89,7 @@ final class SaslAuthenticateHandler {
     }
 
     private static SaslAuthenticateResponseData refuse(Call call, Errors error, String why) {
-        call.closeAfterResponse();
+        call.refuseSignIn(why);
         return new SaslAuthenticateResponseData().setErrorCode(error.code()).setErrorMessage(why);
     }
 }

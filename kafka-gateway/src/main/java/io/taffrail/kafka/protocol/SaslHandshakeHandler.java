@@ -20,8 +20,13 @@ final class SaslHandshakeHandler {
         Errors error = check(request, call);
         if (error == Errors.NONE) {
             call.session.mechanism = Optional.of(request.mechanism());
+            call.session.expectsBareToken = call.version() == 0;
         } else {
-            call.closeAfterResponse();
+            call.refuseSignIn(
+                    error == Errors.ILLEGAL_SASL_STATE
+                            ? "this port has no authentication, so the client needs security.protocol=PLAINTEXT"
+                            : "sasl.mechanism is %.40s, but must be OAUTHBEARER, or PLAIN with a token as the password"
+                                    .formatted(request.mechanism()));
         }
         return CompletableFuture.completedFuture(
                 new SaslHandshakeResponseData()
@@ -33,9 +38,7 @@ final class SaslHandshakeHandler {
         if (!call.session.services.requiresSasl()) {
             return Errors.ILLEGAL_SASL_STATE;
         }
-        if (call.version() == 0) {
-            return Errors.UNSUPPORTED_VERSION;
-        } // its token would follow without a header
+
         return MECHANISMS.contains(request.mechanism())
                 ? Errors.NONE
                 : Errors.UNSUPPORTED_SASL_MECHANISM;

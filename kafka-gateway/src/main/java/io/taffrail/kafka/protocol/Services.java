@@ -21,6 +21,7 @@ public record Services(
         Peers peers,
         ProducerIds producerIds,
         SilentProducers silentProducers,
+        UnreadableBatches unreadable,
         RequestMetrics metrics,
         Memory memory,
         boolean requiresSasl,

@@ -42,6 +42,9 @@ public final class Session implements Conversation {
     /** Mechanism of the authentication in progress. */
     Optional<String> mechanism = Optional.empty();
 
+    /** Whether the next frame is a token without a header, as after SaslHandshake 0. */
+    boolean expectsBareToken;
+
     /** Name of the client's library, if it has sent one. */
     String software = "";
 
@@ -55,11 +58,7 @@ public final class Session implements Conversation {
     private void openStreams(Caller identity) {
         caller = identity;
         appends = new Appends(identity, services.producerIds());
-        reads =
-                new Reads(
-                        identity,
-                        services.memory(),
-                        new OutgoingRecords(services.memory().maxBatchBytes()));
+        reads = new Reads(identity, services.memory(), new OutgoingRecords(services.memory()));
     }
 
     /** Makes all later calls with a new token. */
@@ -123,6 +122,10 @@ public final class Session implements Conversation {
 
     @Override
     public Conversation.Exchange parse(ByteBuffer frame) {
+        if (expectsBareToken) {
+            expectsBareToken = false;
+            return Call.ofBareToken(this, frame);
+        }
         return Call.parse(this, frame);
     }
 

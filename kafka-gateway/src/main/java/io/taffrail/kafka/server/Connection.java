@@ -11,6 +11,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.NotSslRecordException;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.model.Futures;
@@ -241,8 +242,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         if (bytes <= 0 || bytes > conversation.maxRequestBytes()) {
             throw new BadClientException(
                     size.get(0) == TlsContexts.HANDSHAKE
-                            ? "the client uses TLS, but this gateway does not"
-                            : "a request has %d bytes, but at most %d are allowed"
+                            ? "the client uses TLS, but this port does not: it needs security.protocol=PLAINTEXT"
+                            : "a request has %d bytes, but at most %d are allowed. Lower max.request.size of the client, or raise the heap of this process"
                                     .formatted(bytes, conversation.maxRequestBytes()));
         }
         // Twice, because its records are converted.
@@ -346,7 +347,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 LOG.warn(
                         "closed the connection of {}: {}",
                         channel.remoteAddress(),
-                        PlainText.line(String.valueOf(cause.getMessage())));
+                        PlainText.line(mistake(cause)));
             } else {
                 LOG.error(
                         "closed the connection of {} after an unexpected failure",
@@ -355,6 +356,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
             }
         }
         end();
+    }
+
+    /** Replaces Netty's text for a plaintext client, which is a hex dump of the request. */
+    private static String mistake(Throwable cause) {
+        return cause.getCause() instanceof NotSslRecordException
+                ? "the client does not use TLS, but this port does: it needs security.protocol=SASL_SSL"
+                : String.valueOf(cause.getMessage());
     }
 
     /** Prefers the cause, which names the address. That of a closed connection has no text. */

@@ -23,11 +23,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /** Server socket, with its connections. Thread-safe. */
 public final class Listener implements AutoCloseable {
     private static final int DRAIN_S = 5;
+
+    /**
+     * Time for which a client waits for a starting broker, before it has to try again or elsewhere.
+     */
+    private static final int HOLD_MS = 5_000;
+
+    private static final int LOOK_MS = 20;
 
     private final Set<Connection> served = ConcurrentHashMap.newKeySet();
     private final Memory memory;
@@ -36,6 +44,7 @@ public final class Listener implements AutoCloseable {
     private final ChannelGroup open;
     private final Semaphore connections;
     private volatile Function<Channel, Conversation> conversations; // null until it accepts
+    private volatile BooleanSupplier isReady = () -> false;
     private Channel socket; // null until it is bound
 
     public Listener(Memory memory, Optional<SslContext> tls, EventLoopGroup threads) {
@@ -66,7 +75,7 @@ public final class Listener implements AutoCloseable {
                                 new ChannelInitializer<>() {
                                     @Override
                                     protected void initChannel(Channel channel) {
-                                        serve(channel);
+                                        admit(channel);
                                     }
                                 })
                         .bind(address)
@@ -86,7 +95,15 @@ public final class Listener implements AutoCloseable {
         return ((InetSocketAddress) socket.localAddress()).getPort();
     }
 
-    public synchronized void accept(Function<Channel, Conversation> factory) {
+    /**
+     * Begins to accept connections.
+     *
+     * @param ready returns whether requests may be read. An answer of "no leader" from a starting
+     *     broker makes some idempotent producers drop a batch, and then fail for good
+     */
+    public synchronized void accept(
+            Function<Channel, Conversation> factory, BooleanSupplier ready) {
+        isReady = ready;
         conversations = factory;
         socket.config().setAutoRead(true);
     }
@@ -100,11 +117,33 @@ public final class Listener implements AutoCloseable {
         return memory.maxConnections() - connections.availablePermits();
     }
 
-    private void serve(Channel channel) {
+    private void admit(Channel channel) {
         if (!connections.tryAcquire()) {
             var unused = channel.close();
             return;
         }
+        open.add(channel);
+        channel.config().setAutoRead(false);
+        serveOnceReady(channel, HOLD_MS);
+    }
+
+    private void serveOnceReady(Channel channel, int patienceMs) {
+        if (!channel.isOpen() || patienceMs <= 0) {
+            var unused = channel.close();
+            connections.release();
+        } else if (isReady.getAsBoolean()) {
+            serve(channel);
+        } else {
+            var unused =
+                    channel.eventLoop()
+                            .schedule(
+                                    () -> serveOnceReady(channel, patienceMs - LOOK_MS),
+                                    LOOK_MS,
+                                    TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private void serve(Channel channel) {
         Connection connection = new Connection(channel, conversations.apply(channel), memory);
         served.add(connection);
         var unused =
@@ -117,7 +156,7 @@ public final class Listener implements AutoCloseable {
                                 });
         tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
         channel.pipeline().addLast(connection);
-        open.add(channel);
+        channel.config().setAutoRead(true);
     }
 
     public synchronized void stopAccepting() {

@@ -150,6 +150,7 @@ class GatewayFuzzTest {
                         null,
                         null,
                         null,
+                        null,
                         new RequestMetrics(new SimpleMeterRegistry()),
                         memory,
                         requiresSasl,
@@ -251,7 +252,7 @@ class GatewayFuzzTest {
         try {
             MemoryRecords fetched =
                     MemoryRecords.readableRecords(
-                            new OutgoingRecords(MAX_BATCH_BYTES)
+                            new OutgoingRecords(new Memory(32L * MAX_BATCH_BYTES))
                                     .convert(response, 0, false)
                                     .orElseThrow()
                                     .bytes());
