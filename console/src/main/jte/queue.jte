@@ -18,6 +18,7 @@
   <div id="figures" hx-swap-oob="true">
     @if(!queue.problem().isEmpty())<p class="note warn">${name(sentence(queue.problem()))}</p>@endif
     @if(queue.expiredTotal() > 0)<p class="note warn">${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
+    @if(queue.deadLettersExpiredTotal() > 0)<p class="note warn">${count(queue.deadLettersExpiredTotal(), "dead letter")} expired: deleted from the dead topic before a redrive.</p>@endif
     <dl class="stats">
       @template.part.stat(label = "Workers", value = count(queue.workers()))
       @template.part.stat(label = "Unread", value = count(queue.unread()))

@@ -70,8 +70,15 @@ final class QueueMetrics implements MultiCollector {
                                 queue -> queue.getOldestAgeMs() / 1000.0)),
                 gauge(
                         "taffrail_queue_retention_used_ratio",
-                        "Age of that record, as a part of its topic's retention.ms",
+                        "Age of the queue's oldest unfinished record, as a part of its topic's retention.ms",
                         listed.stream().flatMap(QueueMetrics::retentionUsed)),
+                gauge(
+                        "taffrail_queue_oldest_due_age_seconds",
+                        "Longest time for which an unfinished record of the queue has been due",
+                        points(
+                                queues,
+                                QueueDescription::hasOldestDueAgeMs,
+                                queue -> queue.getOldestDueAgeMs() / 1000.0)),
                 gauge(
                         "taffrail_queue_dead_letters",
                         "Dead letters of the queue that no redrive has covered",
@@ -91,6 +98,11 @@ final class QueueMetrics implements MultiCollector {
                         "Dead letters since the queue was created",
                         queues,
                         QueueDescription::getDeadTotal),
+                counter(
+                        "taffrail_queue_dead_letters_expired",
+                        "Dead letters that were deleted before a redrive",
+                        queues,
+                        QueueDescription::getDeadLettersExpiredTotal),
                 counter(
                         "taffrail_queue_expired",
                         "Offsets that were deleted before the queue had finished them",

@@ -22,7 +22,6 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.MetadataImage;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -93,9 +92,14 @@ final class CoordinatedQueues implements QueueCoordinator {
             case SETTINGS -> change(name, () -> settingsOf(name));
             case DESCRIBE -> surveyed().thenApply(all -> QueueListings.describe(all, name));
             case LIST -> surveyed().thenApply(all -> QueueListings.list(all, request));
-            case PUT, RESET, REDRIVE ->
+            case PUT ->
                     QueueChanges.awaitTopics(request, environment.cluster())
                             .thenCompose(known -> operate(request, isGroup));
+            case RESET, REDRIVE ->
+                    QueueChanges.awaitTopics(request, environment.cluster())
+                            .thenCompose(
+                                    known -> surveyed()) // so that the answer counts records (Q15)
+                            .thenCompose(counted -> operate(request, isGroup));
             case DELETE -> operate(request, isGroup);
             case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
             case REQUEST_NOT_SET ->
@@ -105,10 +109,16 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private QueueResponse useOf(String deadTopic) {
-        boolean isUsed =
+        Optional<String> topic =
                 queues.all().values().stream()
-                        .anyMatch(queue -> queue.settings().deadTopic().equals(deadTopic));
-        return QueueResponse.newBuilder().setIsUsed(isUsed).build();
+                        .map(TaskQueue::settings)
+                        .filter(settings -> settings.deadTopic().equals(deadTopic))
+                        .map(QueueSettings::topic)
+                        .findFirst();
+        return QueueResponse.newBuilder()
+                .setIsUsed(topic.isPresent())
+                .setTopicOfUser(topic.orElse(""))
+                .build();
     }
 
     private QueueResponse settingsOf(String name) throws RefusedException {
@@ -248,6 +258,9 @@ final class CoordinatedQueues implements QueueCoordinator {
     public void follow(MetadataImage image, boolean confirmed) {
         queues.all().values().forEach(queue -> follow(queue, image, confirmed));
         reads.follow(image);
+        if (confirmed) {
+            queues.forgetLetters(partition -> image.topic(partition.topicId()).isEmpty());
+        }
     }
 
     private void follow(TaskQueue queue, MetadataImage image, boolean confirmed) {
@@ -346,11 +359,8 @@ final class CoordinatedQueues implements QueueCoordinator {
                         .thenAccept(results -> loop.run(() -> onResults.accept(results)));
     }
 
-    /** Passes failures on last, so that the queue reports them. */
     private static void onBurial(TaskQueue queue, List<DeadLetters.Result> results) {
-        results.stream()
-                .sorted(Comparator.comparing(result -> result.failure().isPresent()))
-                .forEach(result -> queue.onBurial(result.id(), result.failure()));
+        results.forEach(result -> queue.onBurial(result.id(), result.failure()));
     }
 
     private static void onUnburied(TaskQueue queue, List<DeadLetter> letters, LogFailure why) {

@@ -27,6 +27,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -34,7 +35,7 @@ import java.util.stream.Stream;
  */
 final class DeadLetters {
     /** Header with the name of the queue. */
-    static final String QUEUE = "taffrail-origin-group";
+    private static final String QUEUE = "taffrail-origin-group";
 
     /** Upper bound for what the headers add to a record. */
     static final int HEADER_BYTES = 2 << 10;
@@ -42,6 +43,7 @@ final class DeadLetters {
     private static final int MAX_ERROR_BYTES = 1_000;
 
     private final ClusterView cluster;
+    private final LetterRoutes routes;
     private final BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
             appends;
     private final Executor workers;
@@ -54,11 +56,13 @@ final class DeadLetters {
 
     DeadLetters(
             ClusterView cluster,
+            LetterRoutes routes,
             BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
                     appends,
             Executor workers,
             Clock clock) {
         this.cluster = cluster;
+        this.routes = routes;
         this.appends = appends;
         this.workers = workers;
         this.clock = clock;
@@ -76,7 +80,37 @@ final class DeadLetters {
                     letters,
                     LogFailure.of(LogError.UNKNOWN_TOPIC, why.formatted(settings.deadTopic())));
         }
-        return store(queue, settings, letters, Compression.NONE);
+        Map<Boolean, List<DeadLetter>> byRepetition =
+                letters.stream()
+                        .collect(
+                                Collectors.partitioningBy(
+                                        letter ->
+                                                TaskContent.of(letter.record())
+                                                        .header(QUEUE)
+                                                        .isPresent()));
+        if (byRepetition.get(true).isEmpty()) {
+            return store(queue, settings, letters, Compression.NONE);
+        }
+        // In a circle, a record that is a dead letter already comes to rest here (Q16).
+        return routes.refusalOfLetter(settings)
+                .thenCompose(
+                        circle ->
+                                circle.isEmpty()
+                                        ? store(queue, settings, letters, Compression.NONE)
+                                        : store(
+                                                        queue,
+                                                        settings,
+                                                        byRepetition.get(false),
+                                                        Compression.NONE)
+                                                .thenCombine(
+                                                        refused(
+                                                                byRepetition.get(true),
+                                                                circle.get()),
+                                                        DeadLetters::joined));
+    }
+
+    private static List<Result> joined(List<Result> first, List<Result> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     /**
@@ -85,6 +119,9 @@ final class DeadLetters {
      */
     private CompletableFuture<List<Result>> store(
             String queue, QueueSettings settings, List<DeadLetter> letters, Compression codec) {
+        if (letters.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
         PartitionQuery partition =
                 new PartitionQuery(settings.deadTopic(), 0, Optional.empty(), OptionalInt.empty());
         return CompletableFuture.completedFuture(letters)
@@ -121,10 +158,7 @@ final class DeadLetters {
         CompletableFuture<List<Result>> first =
                 store(queue, settings, letters.subList(0, half), Compression.NONE);
         return first.thenCompose(stored -> store(queue, settings, rest, Compression.NONE))
-                .thenCombine(
-                        first,
-                        (later, earlier) ->
-                                Stream.concat(earlier.stream(), later.stream()).toList());
+                .thenCombine(first, (later, earlier) -> joined(earlier, later));
     }
 
     private static CompletableFuture<List<Result>> refused(
@@ -145,6 +179,9 @@ final class DeadLetters {
             List<RecordHeader> headers =
                     new ArrayList<>(HeaderTranslator.toModel(record.getHeadersList()));
             headers.removeIf(header -> added.containsKey(header.key()));
+            if (DeliveryTime.holdsBack(TaskContent.of(letter.record()), clock.wallMs())) {
+                renameTime(headers);
+            }
             added.forEach(
                     (key, value) ->
                             headers.add(RecordHeader.of(key, value.toString().getBytes(UTF_8))));
@@ -155,6 +192,15 @@ final class DeadLetters {
                     headers);
         }
         return batch.build();
+    }
+
+    private static void renameTime(List<RecordHeader> headers) {
+        headers.removeIf(header -> header.key().equals(DeliveryTime.HEADER_IN_LETTER));
+        headers.replaceAll(
+                header ->
+                        header.key().equals(DeliveryTime.HEADER)
+                                ? new RecordHeader(DeliveryTime.HEADER_IN_LETTER, header.value())
+                                : header);
     }
 
     /**

@@ -33,9 +33,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Changes that operators make to the queues of a coordinator, on its thread. */
 final class QueueChanges {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueChanges.class);
     private static final Duration METADATA_AT_MOST = Duration.ofSeconds(3);
 
     private QueueChanges() {}
@@ -107,8 +110,10 @@ final class QueueChanges {
                 throw new RefusedException(
                         LogFailure.of(
                                 LogError.INVALID_CONFIG,
-                                "queue %s exists with other settings: alter it, or choose another name"
-                                        .formatted(name)));
+                                "queue %s exists with other settings (%s): alter it, or choose another name"
+                                        .formatted(
+                                                name,
+                                                present.get().settings().differencesTo(wanted))));
             }
             require(present.get().refusalOf(wanted));
             response.setPrevious(QueueRules.toProto(present.get().settings()));
@@ -120,6 +125,7 @@ final class QueueChanges {
                                     .formatted(name)));
         }
         if (!request.getValidateOnly()) {
+            long ignored = present.isPresent() ? 0 : ignoredOffsets(queues, name, put);
             require(
                     queues.put(
                             name,
@@ -127,8 +133,31 @@ final class QueueChanges {
                             toModel(put.getStarts()),
                             toModel(put.getDeadEnds()),
                             now));
+            if (ignored > 0) {
+                response.setWarning(
+                        "topic %s has up to %d earlier records, which are no dead letters of the new queue %s: to redrive them, write them to that topic again"
+                                .formatted(wanted.deadTopic(), ignored, name));
+                LOG.warn("{}", response.getWarning());
+            }
         }
         return response.build();
+    }
+
+    /**
+     * Returns the length of a new queue's dead topic, where no queue of that name has accounted for
+     * it.
+     */
+    private static long ignoredOffsets(Queues queues, String name, StoreQueue put) {
+        SortedMap<PartitionId, LogPosition> ends = toModel(put.getDeadEnds());
+        return toModel(put.getDeadStarts()).entrySet().stream()
+                .filter(start -> !queues.inherits(name, start.getKey()))
+                .mapToLong(
+                        start ->
+                                Math.max(
+                                        0,
+                                        ends.get(start.getKey()).offset()
+                                                - start.getValue().offset()))
+                .sum();
     }
 
     private static ResetQueueResponse reset(TaskQueue queue, QueueRequest request)
@@ -142,6 +171,11 @@ final class QueueChanges {
                             .setPartition(before.id().partition())
                             .setPreviousOffset(before.cursor().position().offset())
                             .setOffset(target.offset())
+                            .setSkippedCount(
+                                    before.census()
+                                            .count(
+                                                    before.cursor().position().offset(),
+                                                    target.offset()))
                             .setDroppedCount(before.open()));
             if (!request.getValidateOnly()) {
                 queue.reset(before.id(), target);
@@ -161,12 +195,12 @@ final class QueueChanges {
         for (QueueFigures.Partition before : partitions(queue, ends.keySet())) {
             long end = ends.get(before.id()).offset();
             count +=
-                    Math.max(
-                            0,
-                            end
-                                    - Math.max(
+                    before.census()
+                            .count(
+                                    Math.max(
                                             before.cursor().limit().orElse(end),
-                                            starts.get(before.id()).offset()));
+                                            starts.get(before.id()).offset()),
+                                    end);
             if (!request.getValidateOnly()) {
                 queue.onLogStart(before.id(), starts.get(before.id()).offset());
                 queue.redrive(before.id(), end);

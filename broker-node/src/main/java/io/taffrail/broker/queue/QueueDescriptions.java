@@ -31,6 +31,7 @@ record QueueDescriptions(
                         .setDyingCount(figures.dying())
                         .setDeadTotal(figures.entry().dead())
                         .setExpiredTotal(figures.entry().expired())
+                        .setDeadLettersExpiredTotal(figures.entry().deadExpired())
                         .setProblem(problem(settings).or(figures::obstacle).orElse(""));
         List<QueueFigures.Partition> partitions =
                 figures.partitions().stream()
@@ -39,8 +40,13 @@ record QueueDescriptions(
                         .toList();
         total(partitions, answers::unread, Long::sum).ifPresent(queue::setUnreadCount);
         total(partitions, this::deadLetters, Long::sum).ifPresent(queue::setDeadLetterCount);
-        total(partitions, each -> answers.ageMs(each, nowMs), Math::max)
+        total(partitions, each -> answers.ageMs(each, each.unfinishedOffset(), nowMs), Math::max)
                 .ifPresent(queue::setOldestAgeMs);
+        total(
+                        partitions,
+                        each -> answers.dueAgeMs(each, figures.due().get(each.id()), nowMs),
+                        Math::max)
+                .ifPresent(queue::setOldestDueAgeMs);
         return DescribeQueueResponse.newBuilder()
                 .setQueue(queue)
                 .addAllPartitions(partitions.stream().map(this::of).toList())
@@ -75,16 +81,7 @@ record QueueDescriptions(
         if (partition.cursor().limit().isEmpty()) {
             return Optional.of(0L);
         }
-        return answers.end(partition).map(end -> Math.max(0, end - redriveOffset(partition)));
-    }
-
-    /**
-     * Returns the first offset that no redrive has covered. The cursor is beyond the limit after a
-     * deletion of records.
-     */
-    private static long redriveOffset(QueueFigures.Partition partition) {
-        return Math.max(
-                partition.cursor().limit().orElseThrow(), partition.cursor().position().offset());
+        return answers.end(partition).map(partition::deadLettersBelow);
     }
 
     private QueuePartition of(QueueFigures.Partition partition) {
@@ -100,7 +97,7 @@ record QueueDescriptions(
         partition
                 .cursor()
                 .limit()
-                .ifPresent(limit -> described.setRedriveOffset(redriveOffset(partition)));
+                .ifPresent(limit -> described.setRedriveOffset(partition.cursor().redriveOffset()));
         return described.build();
     }
 

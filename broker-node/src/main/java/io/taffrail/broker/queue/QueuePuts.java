@@ -29,15 +29,23 @@ import java.util.concurrent.CompletableFuture;
  */
 final class QueuePuts {
     private static final Duration AT_MOST = Duration.ofSeconds(10);
+    private static final StartPosition EARLIEST =
+            StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST).build();
     private static final StartPosition LATEST =
             StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_LATEST).build();
 
     private final QueueRouter router;
+    private final LetterRoutes routes;
     private final TopicPositions topics;
     private final QueueService.Environment environment;
 
-    QueuePuts(QueueRouter router, TopicPositions topics, QueueService.Environment environment) {
+    QueuePuts(
+            QueueRouter router,
+            LetterRoutes routes,
+            TopicPositions topics,
+            QueueService.Environment environment) {
         this.router = router;
+        this.routes = routes;
         this.topics = topics;
         this.environment = environment;
     }
@@ -62,7 +70,7 @@ final class QueuePuts {
         // The coordinator validates first, so that a refusal creates no dead topic.
         return router.createCoordinators()
                 .thenCompose(created -> router.askPatiently(question(request, store, true)))
-                .thenCompose(valid -> requireOwnDeadTopic(store, valid))
+                .thenCompose(valid -> checkDeadTopic(settings, valid))
                 .thenCompose(valid -> put(request, store, settings, valid))
                 .thenApply(QueueResponse::getPut);
     }
@@ -91,27 +99,22 @@ final class QueuePuts {
     }
 
     /**
-     * Refuses a new queue the dead topic of another one, because the figures of both would count
-     * all letters.
+     * Refuses a new queue a dead topic that is taken, or closes a circle (Q16). Other queues rarely
+     * name a topic that does not exist, so for such a topic it does not insist on an answer of
+     * every coordinator.
      */
-    private CompletableFuture<QueueResponse> requireOwnDeadTopic(
-            StoreQueue store, QueueResponse valid) {
-        String dead = store.getSettings().getDeadTopic();
-        if (valid.getPut().hasPrevious() || environment.cluster().image().topic(dead).isEmpty()) {
+    private CompletableFuture<QueueResponse> checkDeadTopic(
+            QueueSettings settings, QueueResponse valid) {
+        if (valid.getPut().hasPrevious()) {
             return CompletableFuture.completedFuture(valid);
         }
-        LogFailure taken =
-                LogFailure.of(
-                        LogError.INVALID_CONFIG,
-                        "%s is the dead topic of another queue: choose another one"
-                                .formatted(dead));
-        return router.askAll(QueueRequest.newBuilder().setUseOfDeadTopic(dead).build())
+        CompletableFuture<Optional<LogFailure>> refusal = routes.refusalOfNew(settings);
+        boolean exists = environment.cluster().image().topic(settings.deadTopic()).isPresent();
+        return (exists ? refusal : routes.ifKnown(refusal))
                 .thenCompose(
-                        answers ->
-                                answers.stream()
-                                                .flatMap(Optional::stream)
-                                                .anyMatch(QueueResponse::getIsUsed)
-                                        ? Failures.future(taken)
+                        why ->
+                                why.isPresent()
+                                        ? Failures.future(why.get())
                                         : CompletableFuture.completedFuture(valid));
     }
 
@@ -145,8 +148,10 @@ final class QueuePuts {
         return topics.find(topic, start)
                 .thenCombine(
                         topics.find(dead, LATEST),
-                        (starts, ends) ->
-                                store.toBuilder().setStarts(starts).setDeadEnds(ends).build());
+                        (starts, ends) -> store.toBuilder().setStarts(starts).setDeadEnds(ends))
+                .thenCombine(
+                        topics.find(dead, EARLIEST),
+                        (found, starts) -> found.setDeadStarts(starts).build());
     }
 
     private static QueueRequest question(

@@ -63,7 +63,6 @@ final class QueueReads {
                         environment
                                 .reader()
                                 .read(
-                                        name,
                                         queue.settings(),
                                         read,
                                         isLarge ? LARGE_BYTES : SMALL_BYTES,

@@ -106,6 +106,7 @@ final class QueueRecords {
                                         .setSettings(QueueRules.toProto(entry.settings()))
                                         .setDead(entry.dead())
                                         .setExpired(entry.expired())
+                                        .setDeadExpired(entry.deadExpired())
                                         .build());
     }
 
@@ -195,7 +196,8 @@ final class QueueRecords {
             return new QueueRecord.Entry(
                     QueueRules.toModel(name, stored.getSettings()),
                     stored.getDead(),
-                    stored.getExpired());
+                    stored.getExpired(),
+                    stored.getDeadExpired());
         } catch (RefusedException e) {
             throw new IOException("the stored settings of queue " + name + " are invalid", e);
         }

@@ -20,6 +20,7 @@ import io.taffrail.model.config.TopicDefaults;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
@@ -31,6 +32,10 @@ import java.util.function.Supplier;
 public final class QueueService {
     private final Environment environment;
     private final QueueEnvironment shared;
+    private final LetterRoutes routes;
+
+    /** Way to all coordinators. It comes later, because they are built from {@link #newLoader}. */
+    private final CompletableFuture<QueueRouter> routing = new CompletableFuture<>();
 
     /**
      * Services of the broker that queues use.
@@ -57,6 +62,10 @@ public final class QueueService {
     public QueueService(Environment environment) {
         this.environment = environment;
         ClusterView cluster = environment.cluster();
+        this.routes =
+                new LetterRoutes(
+                        request -> routing.thenCompose(router -> router.askAll(request)),
+                        environment.timer());
         this.shared =
                 new QueueEnvironment(
                         cluster,
@@ -66,6 +75,7 @@ public final class QueueService {
                         new TaskReader(cluster, environment.defaults(), environment.fetch()::read),
                         new DeadLetters(
                                 cluster,
+                                routes,
                                 environment.appends()::append,
                                 environment.workers(),
                                 environment.clock()),
@@ -93,12 +103,16 @@ public final class QueueService {
                         environment.cluster(),
                         environment.timer(),
                         environment.clock());
+        routing.complete(router);
         TopicPositions topics =
                 new TopicPositions(
                         environment.cluster(), new StartOffsets(shared.leaders().uncommitted()));
         List<ServerMethodDefinition<?, ?>> methods =
                 new ArrayList<>(
-                        new QueueMethods(router, topics, new QueuePuts(router, topics, environment))
+                        new QueueMethods(
+                                        router,
+                                        topics,
+                                        new QueuePuts(router, routes, topics, environment))
                                 .definitions());
         methods.add(
                 ServerMethodDefinition.create(

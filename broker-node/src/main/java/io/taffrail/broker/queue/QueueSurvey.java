@@ -98,24 +98,29 @@ final class QueueSurvey {
     }
 
     private void onEnds(SurveyAnswers ends) {
+        CensusRound census = new CensusRound(loop, environment);
+        queues.all().values().forEach(queue -> update(queue, ends, census));
+        census.run(() -> onCounted(ends));
+    }
+
+    private void onCounted(SurveyAnswers ends) {
         SortedMap<String, QueueFigures> figures = new TreeMap<>();
-        queues.all().forEach((name, queue) -> figures.put(name, update(queue, ends)));
+        queues.all().forEach((name, queue) -> figures.put(name, queue.figures()));
         List<QueueFigures.Partition> partitions =
                 figures.values().stream().flatMap(each -> each.partitions().stream()).toList();
-        List<Question> oldest =
-                partitions.stream().flatMap(each -> ends.oldest(each).stream()).toList();
+        List<Question> oldest = figures.values().stream().flatMap(ends::appendTimes).toList();
         List<Question> blocked =
                 partitions.stream().flatMap(each -> ends.firstBlocked(each).stream()).toList();
         rounds.afterCommit(
                 () -> ask(oldest, blocked, times -> finish(figures, ends.with(times))), this::fail);
     }
 
-    private static QueueFigures update(TaskQueue queue, SurveyAnswers ends) {
+    private static void update(TaskQueue queue, SurveyAnswers ends, CensusRound census) {
         for (QueueFigures.Partition partition : queue.partitions()) {
             ends.start(partition).ifPresent(start -> queue.onLogStart(partition.id(), start));
             ends.end(partition).ifPresent(end -> queue.onEnd(partition.id(), end));
+            ends.stableEnd(partition).ifPresent(end -> census.add(queue, partition, end));
         }
-        return queue.figures();
     }
 
     private void finish(SortedMap<String, QueueFigures> figures, SurveyAnswers results) {

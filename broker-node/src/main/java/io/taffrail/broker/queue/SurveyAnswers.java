@@ -3,10 +3,12 @@ package io.taffrail.broker.queue;
 
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
+import io.taffrail.broker.task.QueueFigures;
 import io.taffrail.broker.task.QueueFigures.Partition;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Answers of leaders to a survey. A figure is empty if its leader did not answer.
@@ -34,7 +36,7 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
         return offset(all.get(Question.latest(partition.id())));
     }
 
-    private Optional<Long> stableEnd(Partition partition) {
+    Optional<Long> stableEnd(Partition partition) {
         return offset(committed.get(Question.latest(partition.id())));
     }
 
@@ -45,19 +47,32 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
     }
 
     /**
-     * Returns the number of offsets from {@code from} up to {@code end} that are to become tasks.
+     * Returns the number of records from {@code from} up to {@code end} that are to become tasks.
      */
     private static long between(Partition partition, long from, long end) {
-        return Math.max(0, Math.min(end, partition.cursor().limit().orElse(end)) - from);
+        return partition
+                .census()
+                .count(from, Math.min(end, partition.cursor().limit().orElse(end)));
+    }
+
+    /** Returns the questions about committed records that the two ages of a queue need. */
+    Stream<Question> appendTimes(QueueFigures figures) {
+        return figures.partitions().stream()
+                .flatMap(
+                        each ->
+                                Stream.of(
+                                        oldest(each, each.unfinishedOffset()),
+                                        oldest(each, figures.due().get(each.id()).undatedOffset())))
+                .flatMap(Optional::stream);
     }
 
     /**
-     * Returns the question for the oldest unfinished record that is committed, if there may be one.
+     * Returns the question for the first committed record from an offset on, if there may be one.
      */
-    Optional<Question> oldest(Partition partition) {
+    private Optional<Question> oldest(Partition partition, long from) {
         return stableEnd(partition)
-                .filter(end -> between(partition, partition.unfinishedOffset(), end) > 0)
-                .map(end -> Question.appendOf(partition.id(), partition.unfinishedOffset()));
+                .filter(end -> between(partition, from, end) > 0)
+                .map(end -> Question.appendOf(partition.id(), from));
     }
 
     /**
@@ -73,7 +88,7 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
     /** Leaves out a rest that has only the ends of transactions, and aborted records. */
     Optional<Long> unread(Partition partition) {
         boolean hasNoRecord =
-                oldest(partition)
+                oldest(partition, partition.unfinishedOffset())
                         .map(committed::get)
                         .filter(found -> !found.hasError() && !found.hasPosition())
                         .isPresent();
@@ -83,9 +98,16 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
                 .flatMap(from -> end(partition).map(end -> between(partition, from, end)));
     }
 
-    Optional<Long> ageMs(Partition partition, long nowMs) {
+    /** Returns the longest time for which an unfinished record has been due. */
+    Optional<Long> dueAgeMs(Partition partition, QueueFigures.Due due, long nowMs) {
+        return ageMs(partition, due.undatedOffset(), nowMs - due.delayMs())
+                .map(ageMs -> Math.max(ageMs, nowMs - due.knownMs()));
+    }
+
+    /** Returns the age of the first record from an offset on, or 0 if there is none. */
+    Optional<Long> ageMs(Partition partition, long from, long nowMs) {
         Optional<OffsetResult> found =
-                oldest(partition)
+                oldest(partition, from)
                         .map(committed::get)
                         .filter(result -> result.hasError() || result.hasTimestampMs())
                         .or(() -> firstBlocked(partition).map(all::get));

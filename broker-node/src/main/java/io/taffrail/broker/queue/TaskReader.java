@@ -26,18 +26,15 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 
 /**
  * Reader of records for the queues of this broker. Decodes them off the coordinators' thread.
  * Thread-safe.
  */
 final class TaskReader {
-    static final String DELIVER_AT = "taffrail-deliver-at";
 
     private static final int WAIT_MS = 5_000;
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
-    private static final Pattern TIME = Pattern.compile("[0-9]{1,18}");
 
     private final ClusterView cluster;
     private final TopicDefaults defaults;
@@ -64,13 +61,13 @@ final class TaskReader {
      *     records later
      */
     CompletableFuture<Answer> read(
-            String queue, QueueSettings settings, Read read, int maxBytes, boolean isBulk) {
+            QueueSettings settings, Read read, int maxBytes, boolean isBulk) {
         Optional<TopicImage> topic = cluster.image().topic(read.partition().topicId());
         if (topic.isEmpty()) {
             return CompletableFuture.completedFuture(
                     failed(LogFailure.of(LogError.UNKNOWN_TOPIC, "the topic was deleted")));
         }
-        Call call = new Call(queue, settings, read, topic.get(), maxBytes, isBulk);
+        Call call = new Call(settings, read, topic.get(), maxBytes, isBulk);
         call.send(false);
         return call.answer;
     }
@@ -81,21 +78,15 @@ final class TaskReader {
 
     private final class Call {
         private final CompletableFuture<Answer> answer = new CompletableFuture<>();
-        private final String queue;
+
         private final QueueSettings settings;
         private final Read read;
         private final TopicImage topic;
         private final int maxBytes;
         private final boolean isBulk;
 
-        Call(
-                String queue,
-                QueueSettings settings,
-                Read read,
-                TopicImage topic,
-                int maxBytes,
-                boolean isBulk) {
-            this.queue = queue;
+        Call(QueueSettings settings, Read read, TopicImage topic, int maxBytes, boolean isBulk) {
+
             this.settings = settings;
             this.read = read;
             this.topic = topic;
@@ -189,54 +180,27 @@ final class TaskReader {
             List<TaskRecord> records = new ArrayList<>(response.getRecordsCount());
             for (ConsumedRecord record : response.getRecordsList()) {
                 TaskContent content = new TaskContent(topic.topic().name(), record);
-                if (!isRedriven) {
-                    records.add(delayed(content, retentionMs));
-                } else if (content.header(DeadLetters.QUEUE)
-                        .map(ByteString::toStringUtf8)
-                        .orElse(queue)
-                        .equals(queue)) {
-                    records.add(task(content, 0, Optional.empty()));
-                }
+                records.add(
+                        task(
+                                content,
+                                isRedriven
+                                        ? DeliveryTime.ofLetter(content, retentionMs)
+                                        : DeliveryTime.ofRecord(content, retentionMs)));
             }
             return new Answer(
                     new Read.Records(records, PositionTranslator.toModel(response.getNext())),
                     response.getNext().getOffset() < response.getHighWatermark());
         }
 
-        /** Returns a record with the time in its header (Q9). */
-        private TaskRecord delayed(TaskContent content, OptionalLong retentionMs) {
-            Optional<String> text = content.header(DELIVER_AT).map(ByteString::toStringUtf8);
-            if (text.isEmpty()) {
-                return task(content, 0, Optional.empty());
-            }
-            if (!TIME.matcher(text.get()).matches()) {
-                return task(
-                        content,
-                        0,
-                        Optional.of(
-                                "the header %s must be whole milliseconds since 1970, as decimal text"
-                                        .formatted(DELIVER_AT)));
-            }
-            long dueMs = Long.parseLong(text.get());
-            return dueMs - content.record().getAppendTimeMs() <= retentionMs.orElse(Long.MAX_VALUE)
-                    ? task(content, dueMs, Optional.empty())
-                    : task(
-                            content,
-                            0,
-                            Optional.of(
-                                    "the header %s names a time after the record's deletion by retention.ms (%d)"
-                                            .formatted(DELIVER_AT, retentionMs.getAsLong())));
-        }
-
-        private TaskRecord task(TaskContent content, long dueMs, Optional<String> defect) {
+        private TaskRecord task(TaskContent content, DeliveryTime time) {
             ConsumedRecord record = content.record();
             return new TaskRecord(
                     record.getOffset(),
                     record.getLeaderEpoch(),
                     settings.ordered() && record.hasKey() ? hash(record.getKey()) : 0,
                     record.getAppendTimeMs(),
-                    dueMs,
-                    defect,
+                    time.dueMs(),
+                    time.defect(),
                     content);
         }
     }

@@ -4,7 +4,15 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.task.Delivery.Dealt;
 import io.taffrail.broker.task.Worker.Seat;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 
 /** Decisions on which worker gets which task (Q2, Q4, Q6). */
 final class Dealing {
@@ -27,17 +35,39 @@ final class Dealing {
         this.records = records;
     }
 
+    /** New tasks for one poll. */
+    private static final class Hand {
+        static final Comparator<Hand> LEAST_LOADED =
+                Comparator.<Hand>comparingInt(hand -> hand.seat.worker.load())
+                        .thenComparingInt(hand -> hand.turn);
+
+        final Seat seat;
+        final int turn;
+        final List<Dealt> tasks = new ArrayList<>();
+        long bytes;
+
+        Hand(Seat seat, int turn) {
+            this.seat = seat;
+            this.turn = turn;
+        }
+
+        boolean accepts(Task task) {
+            return task.record.bytes() <= seat.poll.maxBytes()
+                    && !(task.isSuspect() && seat.worker.suspects > 0);
+        }
+    }
+
     /** Answers the polls for which there is news, or which have waited long enough. */
     List<Delivery> deal(long nowMs) {
+        Map<Worker, Hand> hands = hands();
+        fill(hands.values(), nowMs);
         List<Delivery> deliveries = new ArrayList<>();
         for (Seat seat : List.copyOf(workers.polling())) {
             Worker worker = seat.worker;
             Poll poll = seat.poll;
-            workers.forgetLostAfter(worker, poll.received());
+            Hand hand = hands.get(worker);
             List<Dealt> tasks =
-                    worker.held.higherKey(poll.received()) == null
-                            ? newTasks(worker, poll, nowMs)
-                            : missedTasks(worker, poll);
+                    hand != null && hand.seat == seat ? hand.tasks : missedTasks(worker, poll);
             boolean idle = worker.load() == 0;
             if (!tasks.isEmpty()
                     || !seat.unannounced.isEmpty()
@@ -53,31 +83,76 @@ final class Dealing {
         return deliveries;
     }
 
-    private List<Dealt> newTasks(Worker worker, Poll poll, long nowMs) {
-        List<Dealt> tasks = new ArrayList<>();
-        long bytes = 0;
-        while (!worker.stopped && !poll.ends() && worker.load() < poll.maxTasks()) {
-            Task task = table.nextFor(worker);
-            if (task == null) {
-                if (!feeding.openNext()) {
-                    break;
-                }
-            } else if (task.record.bytes() > poll.maxBytes()) {
-                table.refuse(
-                        task,
-                        grants.next(),
-                        "the record has %d bytes, but the worker accepts only %d"
-                                .formatted(task.record.bytes(), poll.maxBytes()));
-            } else if (bytes + task.record.bytes() > poll.maxBytes()) {
-                break;
-            } else {
-                TaskRecord record = task.record;
-                table.hold(task, worker, grants.next(), nowMs);
-                tasks.add(new Dealt(task.id(), record, task.attempts));
-                bytes += record.bytes();
+    /** Returns a hand for each worker with room, at a stream that has missed no task (Q4). */
+    private Map<Worker, Hand> hands() {
+        Map<Worker, Hand> hands = new LinkedHashMap<>();
+        for (Seat seat : workers.polling()) {
+            workers.forgetLostAfter(seat.worker, seat.poll.received());
+            if (hasRoom(seat) && seat.worker.held.higherKey(seat.poll.received()) == null) {
+                hands.putIfAbsent(seat.worker, new Hand(seat, hands.size()));
             }
         }
-        return tasks;
+        return hands;
+    }
+
+    private static boolean hasRoom(Seat seat) {
+        return !seat.worker.stopped
+                && !seat.poll.ends()
+                && seat.worker.load() < seat.poll.maxTasks();
+    }
+
+    /**
+     * Gives each task to the worker that has the fewest, and among those to the longest waiting.
+     */
+    private void fill(Collection<Hand> hands, long nowMs) {
+        NavigableSet<Hand> open = new TreeSet<>(Hand.LEAST_LOADED);
+        open.addAll(hands);
+        while (!open.isEmpty()) {
+            Task task = table.nextFor(open.first().seat.worker);
+            if (task == null) {
+                if (!feeding.openNext()) {
+                    open.pollFirst();
+                }
+            } else if (workers.isCrowdedBy(task)) {
+                table.withhold(task, grants.next());
+            } else {
+                offer(task, open, nowMs);
+            }
+        }
+    }
+
+    private void offer(Task task, NavigableSet<Hand> open, long nowMs) {
+        for (Hand hand : open) {
+            if (hand.accepts(task)) {
+                give(task, hand, open, nowMs);
+                return;
+            }
+        }
+        table.refuse(
+                task,
+                grants.next(),
+                "the record has %d bytes, but the worker accepts only %d"
+                        .formatted(task.record.bytes(), open.first().seat.poll.maxBytes()),
+                OptionalLong.empty());
+    }
+
+    /** Adds a task to a hand if it fits. A full hand leaves {@code open}. */
+    private void give(Task task, Hand hand, Set<Hand> open, long nowMs) {
+        TaskRecord record = task.record;
+        open.remove(hand); // before its load changes its place in the order
+        hand.bytes += record.bytes();
+        if (hand.bytes > hand.seat.poll.maxBytes()) {
+            return;
+        }
+        table.hold(task, hand.seat.worker, grants.next(), nowMs);
+        hand.tasks.add(new Dealt(task.id(), record, task.attempts));
+        if (hasRoom(hand.seat)) {
+            open.add(hand);
+        }
+        // Otherwise tasks that come again and again would starve the unread records (Q1).
+        if (!task.firstGrant.equals(task.grant) && !table.hasReadyNewTask()) {
+            feeding.openNext();
+        }
     }
 
     /**

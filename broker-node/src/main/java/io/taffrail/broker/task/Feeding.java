@@ -80,7 +80,7 @@ final class Feeding {
     }
 
     private boolean isBlocked(Supply supply, long appendTimeMs) {
-        long delayMs = supply.lane.isOfDeadTopic() ? 0 : table.settings().delayMs();
+        long delayMs = supply.lane.delayMs(table.settings());
         return !table.hasPlace(supply.lane)
                 || (delayMs > 0 && table.wallMs() - appendTimeMs < delayMs);
     }
@@ -305,7 +305,7 @@ final class Feeding {
                         .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
                         .toList());
         if (offset > lane.offset()) {
-            table.countExpired(lane.unreadBelow(offset));
+            table.countDeleted(lane, offset);
             lane.advance(new LogPosition(offset, OptionalInt.empty()));
             table.markChanged(lane);
             restart(supplies.get(lane.partition));
@@ -334,6 +334,7 @@ final class Feeding {
      */
     private void truncate(Supply supply, LogPosition diverging) {
         Lane lane = supply.lane;
+        lane.forgetCensus();
         long offset =
                 lane.open.values().stream()
                         .filter(

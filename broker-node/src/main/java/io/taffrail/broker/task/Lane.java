@@ -37,6 +37,7 @@ final class Lane {
     final NavigableSet<Task> needed = new TreeSet<>(BY_OFFSET);
 
     private Cursor cursor;
+    private Census census;
     private Optional<Cursor> stored;
 
     /** Cursor after its last move back, which must reach the log before the pages do (Q13). */
@@ -48,6 +49,7 @@ final class Lane {
     Lane(PartitionId partition, Cursor cursor, boolean isStored) {
         this.partition = partition;
         this.cursor = cursor;
+        this.census = Census.emptyAt(cursor.position());
         this.stored = Optional.of(cursor).filter(any -> isStored);
     }
 
@@ -68,9 +70,89 @@ final class Lane {
         return cursor.limit().orElse(Long.MAX_VALUE);
     }
 
-    /** Returns the number of offsets from the cursor up to {@code end} that would become tasks. */
+    /** Returns the number of records from the cursor up to {@code end} that would become tasks. */
     long unreadBelow(long end) {
-        return Math.max(0, Math.min(end, limit()) - offset());
+        return census.count(offset(), Math.min(end, limit()));
+    }
+
+    /** Returns the number of dead letters below {@code end} that no redrive has covered. */
+    long deadLettersBelow(long end) {
+        return isOfDeadTopic() ? census.count(cursor.redriveOffset(), end) : 0;
+    }
+
+    long delayMs(QueueSettings settings) {
+        return isOfDeadTopic() ? 0 : settings.delayMs();
+    }
+
+    QueueFigures.Partition figures() {
+        return new QueueFigures.Partition(
+                partition,
+                cursor,
+                open.isEmpty() ? offset() : open.firstKey(),
+                open.size(),
+                census);
+    }
+
+    /** Returns since when its unfinished records are due. Visits all open tasks. */
+    QueueFigures.Due due(QueueSettings settings) {
+        // The census of a dead topic also has the letters that no redrive covers.
+        OptionalLong unreadMs =
+                census.end().offset() <= limit()
+                        ? census.earliestDueMs(offset())
+                        : OptionalLong.empty();
+        long knownMs = unreadMs.orElse(Long.MAX_VALUE);
+        long undated = unreadMs.isPresent() ? Math.max(offset(), census.end().offset()) : offset();
+        for (Task task : open.values()) {
+            if (task.scheduledMs == 0) {
+                undated = Math.min(undated, task.offset);
+            } else {
+                knownMs = Math.min(knownMs, task.scheduledMs);
+            }
+        }
+        return new QueueFigures.Due(knownMs, undated, delayMs(settings));
+    }
+
+    /**
+     * Returns the read that continues the census towards {@code stableEnd}, if one is worth it
+     * (Q15).
+     */
+    Optional<Read> nextCensusRead(long stableEnd, boolean hasWorkers) {
+        census = census.from(cursor.position());
+        if (!hasWorkers && census.earliestDueMs(offset()).isEmpty()) {
+            forgetCensus();
+        }
+        boolean isCatchingUp =
+                hasWorkers && Math.min(stableEnd, limit()) - offset() > Census.WINDOW;
+        return isCatchingUp
+                        || census.isFull()
+                        || census.end().offset() >= stableEnd
+                        || mayMeetCompaction()
+                ? Optional.empty()
+                : Optional.of(new Read(0, partition, census.end(), false, Read.MAX_RECORDS));
+    }
+
+    /** Takes the answer to that read. Returns whether the census has grown. */
+    boolean onCensusRead(Read read, Read.Result result, QueueSettings settings) {
+        if (result instanceof Read.Truncated) {
+            forgetCensus();
+        }
+        if (result instanceof Read.Records found
+                && read.from().equals(census.end())
+                && found.next().offset() > read.from().offset()
+                && !mayMeetCompaction()) {
+            census = census.with(found, delayMs(settings));
+            return true;
+        }
+        return false;
+    }
+
+    /** Returns whether the next gap may have been a job, which must count as expired (Q12). */
+    private boolean mayMeetCompaction() {
+        return census.end().offset() < seen().compactedBelow();
+    }
+
+    void forgetCensus() {
+        census = Census.emptyAt(cursor.position());
     }
 
     boolean mayHaveUnread() {
@@ -82,6 +164,9 @@ final class Lane {
     }
 
     void see(Seen seen) {
+        if (seen.endOffset().orElse(Long.MAX_VALUE) < census.end().offset()) {
+            forgetCensus();
+        }
         cursor = new Cursor(cursor.generation(), cursor.position(), cursor.limit(), seen);
     }
 
@@ -108,6 +193,7 @@ final class Lane {
                                 ? OptionalLong.of(Math.min(limit(), position.offset()))
                                 : cursor.limit(),
                         seen());
+        forgetCensus();
         if (rewound.filter(
                         earlier ->
                                 earlier.generation().equals(generation)

@@ -3,6 +3,7 @@ package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -15,6 +16,7 @@ import java.util.Optional;
 public record QueueFigures(
         QueueRecord.Entry entry,
         List<Partition> partitions,
+        Map<PartitionId, Due> due,
         int workers,
         int waiting,
         int delayed,
@@ -27,5 +29,22 @@ public record QueueFigures(
      * @param unfinishedOffset offset below which all records are finished
      */
     public record Partition(
-            PartitionId id, QueueRecord.Cursor cursor, long unfinishedOffset, int open) {}
+            PartitionId id,
+            QueueRecord.Cursor cursor,
+            long unfinishedOffset,
+            int open,
+            Census census) {
+        /** Returns the number of dead letters below {@code end} that no redrive has covered. */
+        public long deadLettersBelow(long end) {
+            return census.count(cursor.redriveOffset(), end);
+        }
+    }
+
+    /**
+     * Times from which the unfinished records of a partition are due.
+     *
+     * @param knownMs earliest one that the coordinator knows, or the largest number
+     * @param undatedOffset first offset whose record counts as due {@code delayMs} after its append
+     */
+    public record Due(long knownMs, long undatedOffset, long delayMs) {}
 }

@@ -24,8 +24,9 @@ public sealed interface QueueRecord {
      *
      * @param dead number of dead letters
      * @param expired number of offsets that were deleted before they were finished (Q12)
+     * @param deadExpired number of dead letters that were deleted before a redrive
      */
-    record Entry(QueueSettings settings, long dead, long expired) {}
+    record Entry(QueueSettings settings, long dead, long expired, long deadExpired) {}
 
     /**
      * Progress in a partition. Each record below it is open or finished.
@@ -33,7 +34,15 @@ public sealed interface QueueRecord {
      * @param generation grant of the last reset, or of the start (Q13)
      * @param limit for the dead topic, the offset up to which it is read (Q11)
      */
-    record Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {}
+    record Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {
+        /**
+         * Returns the first offset of a dead topic that no redrive has covered. The position is
+         * beyond the limit after a deletion of records.
+         */
+        public long redriveOffset() {
+            return Math.max(limit.orElseThrow(), position.offset());
+        }
+    }
 
     /**
      * Facts about a partition that are needed to count lost records, and cannot be asked for later

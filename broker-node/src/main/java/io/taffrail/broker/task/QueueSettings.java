@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.task;
 
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 
 /**
  * Settings of a queue. The two topics and {@code ordered} never change.
@@ -24,6 +27,37 @@ public record QueueSettings(
         OptionalLong timeoutMs,
         long delayMs,
         int maxOpen) {
+
+    /**
+     * Names the settings that differ from {@code wanted}, as the API calls them, with both values.
+     */
+    public String differencesTo(QueueSettings wanted) {
+        Map<String, Object> others = wanted.byName();
+        return byName().entrySet().stream()
+                .filter(each -> !each.getValue().equals(others.get(each.getKey())))
+                .map(
+                        each ->
+                                "%s is %s, not %s"
+                                        .formatted(
+                                                each.getKey(),
+                                                each.getValue(),
+                                                others.get(each.getKey())))
+                .collect(Collectors.joining("; "));
+    }
+
+    private Map<String, Object> byName() {
+        Map<String, Object> values = new LinkedHashMap<>();
+        values.put("topic", topic);
+        values.put("dead_topic", deadTopic);
+        values.put("ordered", ordered);
+        values.put("max_attempts", maxAttempts.isPresent() ? maxAttempts.getAsInt() : "unlimited");
+        values.put("backoff_ms", backoffMs);
+        values.put("max_backoff_ms", maxBackoffMs);
+        values.put("timeout_ms", timeoutMs.isPresent() ? timeoutMs.getAsLong() : "unlimited");
+        values.put("delay_ms", delayMs);
+        values.put("max_open", maxOpen);
+        return values;
+    }
 
     /** Returns whether a task may be tried again after this many attempts. */
     boolean allowsMoreThan(int attempts) {

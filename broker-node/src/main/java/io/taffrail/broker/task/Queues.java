@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** Queues of one partition of the groups' topic, in one leader epoch. */
 public final class Queues {
@@ -22,6 +23,8 @@ public final class Queues {
 
     /** Records of creations and deletions, which come before those of all later changes. */
     private final List<QueueRecord> pending = new ArrayList<>();
+
+    private final LeftLetters left = new LeftLetters(pending::add);
 
     private Queues(Grant lastGrant, QueueMemory memory) {
         this.grants = new Grants(lastGrant);
@@ -41,7 +44,7 @@ public final class Queues {
         return begun;
     }
 
-    /** Takes a queue from the log, and deletes the cursors and pages that belong to none. */
+    /** Takes a queue from the log, or what is left of a deleted one. */
     private void restore(String name, QueueTable.Stored stored, Moment now) {
         Optional<TaskQueue> queue =
                 stored.entry.map(entry -> new TaskQueue(name, entry, grants, memory.open(), now));
@@ -56,10 +59,7 @@ public final class Queues {
                                                 stored.pages.getOrDefault(
                                                         partition, Collections.emptySortedMap()),
                                                 now),
-                                () ->
-                                        pending.add(
-                                                new QueueRecord.OfCursor(
-                                                        name, partition, Optional.empty()))));
+                                () -> left.add(name, partition, cursor)));
         stored.pages.forEach(
                 (partition, pages) -> {
                     if (queue.isEmpty() || !stored.cursors.containsKey(partition)) {
@@ -107,11 +107,16 @@ public final class Queues {
                             "a queue with %d partitions".formatted(starts.size()),
                             "delete unused queues"));
         }
-        QueueRecord.Entry entry = new QueueRecord.Entry(settings, 0, 0);
+        QueueRecord.Entry entry = new QueueRecord.Entry(settings, 0, 0, 0);
         TaskQueue queue = new TaskQueue(name, entry, grants, accounts, now);
         starts.forEach((partition, start) -> queue.start(partition, start, OptionalLong.empty()));
         deadEnds.forEach(
-                (partition, end) -> queue.start(partition, end, OptionalLong.of(end.offset())));
+                (partition, end) -> {
+                    LogPosition start = left.take(name, partition, end);
+                    queue.start(partition, start, OptionalLong.of(start.offset()));
+                });
+        left.removeIf(
+                (former, partition) -> former.equals(name) || deadEnds.containsKey(partition));
         queue.takeRecords(
                 pending); // first, because a partition without a cursor begins at offset 0
         pending.add(new QueueRecord.OfQueue(name, Optional.of(entry)));
@@ -131,9 +136,23 @@ public final class Queues {
                             "queue " + name + " has workers: stop them first"));
         }
         if (!validateOnly) {
-            queues.remove(name).takeDeletion(pending);
+            queues.remove(name)
+                    .takeDeletion(pending)
+                    .forEach((partition, cursor) -> left.add(name, partition, cursor));
         }
         return Optional.empty();
+    }
+
+    /**
+     * Returns whether a new queue would take over the dead letters of a deleted one in a partition.
+     */
+    public boolean inherits(String name, PartitionId partition) {
+        return left.find(name, partition).isPresent();
+    }
+
+    /** Forgets the dead letters of deleted queues, in the partitions that are deleted too. */
+    public void forgetLetters(Predicate<PartitionId> isDeleted) {
+        left.removeIf((name, partition) -> isDeleted.test(partition));
     }
 
     public static LogFailure unknown(String name) {

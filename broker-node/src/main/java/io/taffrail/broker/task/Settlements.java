@@ -38,8 +38,14 @@ final class Settlements {
         if (task == null) {
             return wasLost ? lost("the task has ended without this attempt") : Optional.empty();
         }
-        if (!task.grant.equals(id.grant())
-                || task.holder.filter(holder -> !holder.isForeignTo(principal)).isEmpty()) {
+        boolean isOfCaller =
+                task.holder.filter(holder -> !holder.isForeignTo(principal)).isPresent();
+        if (outcome instanceof Outcome.Done
+                && (wasLost || isOfCaller)
+                && isEarlierAttempt(id, task)) {
+            return succeedLate(task);
+        }
+        if (!task.grant.equals(id.grant()) || !isOfCaller) {
             return lost("the task has had another attempt since");
         }
         if (outcome instanceof Outcome.Done && task.state != State.DYING) {
@@ -49,6 +55,24 @@ final class Settlements {
         } else if (wasLost || task.state == State.LAPSED || outcome instanceof Outcome.Done) {
             return lost("the attempt had ended before this answer");
         }
+        return Optional.empty();
+    }
+
+    private static boolean isEarlierAttempt(TaskId id, Task task) {
+        return task.grant.isAfter(id.grant()) && !task.firstGrant.isAfter(id.grant());
+    }
+
+    private Optional<LogFailure> succeedLate(Task task) {
+        if (task.state == State.DYING) {
+            return lost("the task has become a dead letter");
+        }
+        if (task.state == State.HELD && task.keyHash != 0) {
+            // The next record of the key must not run beside the present attempt (Q7). The log does
+            // not have this success yet, so the worker gets no confirmation.
+            table.endWithAttempt(task);
+            return lost("another attempt runs, with which the task will end");
+        }
+        table.drop(List.of(task));
         return Optional.empty();
     }
 

@@ -8,7 +8,7 @@ import java.util.Set;
 /** Open task. Only {@link TaskTable} changes it. */
 final class Task {
     /**
-     * Estimate of its heap: 104 bytes, its grant, and entries in the indexes by offset, key and
+     * Estimate of its heap: 120 bytes, its grants, and entries in the indexes by offset, key and
      * state.
      */
     static final int BYTES = 320;
@@ -43,6 +43,22 @@ final class Task {
     /** True while a held task waits for its resend (Q4), or a dying task for its append (Q10). */
     boolean inTransit;
 
+    /**
+     * Earliest grant that is known to be for this record. A truncation gives its offset to another.
+     */
+    Grant firstGrant;
+
+    /**
+     * True if an earlier attempt has succeeded, so that the task ends with the present one (Q5).
+     */
+    boolean hasSucceeded;
+
+    /**
+     * Time that its record asks for, or 0. A new coordinator knows it only before the first
+     * attempt.
+     */
+    long scheduledMs;
+
     Task(Lane lane, StoredTask stored) {
         this.lane = lane;
         this.offset = stored.offset();
@@ -54,6 +70,8 @@ final class Task {
         this.dueMs = stored.dueMs();
         this.holder = stored.holder();
         this.grant = stored.grant();
+        this.firstGrant = grant;
+        this.scheduledMs = grant.equals(Grant.NONE) ? dueMs : 0;
     }
 
     StoredTask stored() {

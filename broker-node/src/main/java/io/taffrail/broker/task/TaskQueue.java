@@ -43,7 +43,14 @@ public final class TaskQueue {
     private final List<Lane> removed = new ArrayList<>();
     private QueueRecord.Entry stored;
     private int burials; // in flight
-    private Optional<LogFailure> burialFailure = Optional.empty();
+    private Optional<BurialFailure> burialFailure = Optional.empty();
+
+    /** Last refusal of a dead letter. It counts for as long as its task is open. */
+    private record BurialFailure(Task task, LogFailure why) {
+        boolean lasts() {
+            return task.lane.open.get(task.offset) == task;
+        }
+    }
 
     /** New partitions that wait for memory, with the limits of their cursors. */
     private final Map<PartitionId, OptionalLong> unstarted = new LinkedHashMap<>();
@@ -155,6 +162,20 @@ public final class TaskQueue {
         feeding.onRead(read, result, now.ms());
     }
 
+    /**
+     * Returns the next read that counts the unread records of a partition, if one is needed (Q15).
+     */
+    public Optional<Read> nextCensusRead(PartitionId partition, long stableEnd) {
+        return Optional.ofNullable(table.lanes().get(partition))
+                .flatMap(lane -> lane.nextCensusRead(stableEnd, hasWorkers()));
+    }
+
+    /** Takes the answer to that read. Returns whether another read may add more. */
+    public boolean onCensusRead(Read read, Read.Result result) {
+        Lane lane = table.lanes().get(read.partition());
+        return lane != null && lane.onCensusRead(read, result, settings());
+    }
+
     /** Takes a log start that the partition's leader reports, also while no worker runs (Q12). */
     public void onLogStart(PartitionId partition, long offset) {
         Optional.ofNullable(table.lanes().get(partition))
@@ -189,15 +210,19 @@ public final class TaskQueue {
     /** Finishes a task whose dead letter is committed, or tries again after a failure (Q10). */
     public void onBurial(TaskId id, Optional<LogFailure> failure) {
         burials--;
-        burialFailure = failure;
+
         Optional.ofNullable(table.lanes().get(id.partition()))
                 .map(lane -> lane.open.get(id.offset()))
                 .filter(task -> task.state == State.DYING && task.inTransit)
                 .ifPresent(
                         task ->
                                 failure.ifPresentOrElse(
-                                        why -> table.buryAgain(task, BURY_AGAIN_MS),
-                                        () -> table.onBuried(task)));
+                                        why -> buryAgain(task, why), () -> table.onBuried(task)));
+    }
+
+    private void buryAgain(Task task, LogFailure why) {
+        burialFailure = Optional.of(new BurialFailure(task, why));
+        table.buryAgain(task, BURY_AGAIN_MS);
     }
 
     // Operators and topics
@@ -224,8 +249,8 @@ public final class TaskQueue {
             return Optional.of(
                     LogFailure.of(
                             LogError.INVALID_CONFIG,
-                            "the topic, the dead topic and the order of queue %s cannot change: create another queue"
-                                    .formatted(name)));
+                            "the topic, the dead topic and the order of queue %s cannot change (%s): create another queue"
+                                    .formatted(name, present.differencesTo(wanted))));
         }
         return Optional.empty();
     }
@@ -274,7 +299,7 @@ public final class TaskQueue {
         present.addAll(ofDeadTopic);
         for (Lane lane : List.copyOf(table.lanes().values())) {
             if (isConfirmed && !present.contains(lane.partition)) {
-                table.countExpired(lane.unreadBelow(lane.seen().endOffset().orElse(0)));
+                table.countDeleted(lane, lane.seen().endOffset().orElse(0));
                 table.expire(lane.open.values());
                 remove(lane);
             }
@@ -300,15 +325,7 @@ public final class TaskQueue {
     }
 
     public List<QueueFigures.Partition> partitions() {
-        return table.lanes().values().stream()
-                .map(
-                        lane ->
-                                new QueueFigures.Partition(
-                                        lane.partition,
-                                        lane.cursor(),
-                                        lane.open.isEmpty() ? lane.offset() : lane.open.firstKey(),
-                                        lane.open.size()))
-                .toList();
+        return table.lanes().values().stream().map(Lane::figures).toList();
     }
 
     /** Returns the state. Takes time in proportion to the open tasks. */
@@ -318,7 +335,9 @@ public final class TaskQueue {
         int held = 0;
         int dying = 0;
         int delayed = 0;
+        Map<PartitionId, QueueFigures.Due> due = new TreeMap<>();
         for (Lane lane : lanes) {
+            due.put(lane.partition, lane.due(settings()));
             open += lane.open.size();
             for (Task task : lane.open.values()) {
                 if (task.state == State.HELD) {
@@ -333,6 +352,7 @@ public final class TaskQueue {
         return new QueueFigures(
                 table.entry(),
                 partitions(),
+                due,
                 workers.all().size(),
                 open - delayed - held - dying,
                 delayed,
@@ -366,8 +386,15 @@ public final class TaskQueue {
                             .formatted(table.readySuspectCount()));
         }
         return burialFailure
-                .map(why -> "dead letters cannot be stored: " + why.message())
-                .or(() -> feeding.failure().map(why -> "records cannot be read: " + why.message()));
+                .filter(BurialFailure::lasts)
+                .map(failure -> "dead letters cannot be stored: " + failure.why.message())
+                .or(() -> feeding.failure().map(why -> "records cannot be read: " + why.message()))
+                .or(
+                        () ->
+                                workers.isCrowded()
+                                        ? Optional.of(
+                                                "half of the workers' places are busy with tasks that they have lost, such as after the timeout: restart them")
+                                        : Optional.empty());
     }
 
     // The log
@@ -383,22 +410,32 @@ public final class TaskQueue {
         table.takeChanged().forEach(lane -> lane.takeRecords(name, records));
     }
 
-    /** Adds the records that delete this queue, and frees its memory. */
-    void takeDeletion(List<QueueRecord> records) {
+    /**
+     * Adds the records that delete this queue, and frees its memory. Returns the cursors in the
+     * dead topic, which stay in the log (Q11).
+     */
+    Map<PartitionId, Cursor> takeDeletion(List<QueueRecord> records) {
+        endRedrive();
+        takeRecords(records);
         records.add(new QueueRecord.OfQueue(name, Optional.empty()));
-        for (Lane lane : List.copyOf(table.lanes().values())) {
+        Map<PartitionId, Cursor> left = new TreeMap<>();
+        for (Lane lane : table.lanes().values()) {
             table.drop(lane.open.values());
-            remove(lane);
+            if (lane.isOfDeadTopic()) {
+                left.put(lane.partition, lane.cursor());
+            } else {
+                lane.takeDeletion(name, records);
+            }
         }
-        removed.forEach(lane -> lane.takeDeletion(name, records));
         close();
+        return left;
     }
 
     boolean isInUse() {
         return !workers.haveFinished();
     }
 
-    private boolean hasWorkers() {
+    public boolean hasWorkers() {
         return !workers.all().isEmpty();
     }
 

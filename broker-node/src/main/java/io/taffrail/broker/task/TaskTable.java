@@ -40,7 +40,9 @@ final class TaskTable {
     private QueueSettings settings;
     private long dead;
     private long expired;
+    private long deadExpired;
     private long wallMs;
+    private Task newest; // null before the first
 
     TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
         this.memory = memory;
@@ -48,11 +50,12 @@ final class TaskTable {
         this.settings = entry.settings();
         this.dead = entry.dead();
         this.expired = entry.expired();
+        this.deadExpired = entry.deadExpired();
         this.wallMs = wallMs;
     }
 
     QueueRecord.Entry entry() {
-        return new QueueRecord.Entry(settings, dead, expired);
+        return new QueueRecord.Entry(settings, dead, expired, deadExpired);
     }
 
     QueueSettings settings() {
@@ -60,6 +63,9 @@ final class TaskTable {
     }
 
     void settings(QueueSettings altered) {
+        if (altered.delayMs() != settings.delayMs()) {
+            lanes.values().forEach(Lane::forgetCensus);
+        }
         settings = altered;
     }
 
@@ -136,6 +142,11 @@ final class TaskTable {
                                 Optional.empty(),
                                 Grant.NONE));
         record.defect().ifPresent(why -> explain(task, why));
+        task.scheduledMs =
+                record.dueMs() > record.appendTimeMs() + lane.delayMs(settings)
+                        ? record.dueMs()
+                        : 0;
+        newest = task;
         lane.pages.add(task);
         countCompacted(lane, record.offset());
         lane.advance(record.next());
@@ -194,7 +205,7 @@ final class TaskTable {
         }
     }
 
-    /** Removes tasks that are not done. Workers that hold one are notified. */
+    /** Removes tasks, and notifies the workers that hold one. */
     void drop(Collection<Task> tasks) {
         for (Task task : List.copyOf(tasks)) {
             if (task.state == State.HELD) {
@@ -217,7 +228,13 @@ final class TaskTable {
         countExpired(lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow())));
     }
 
-    void countExpired(long offsets) {
+    /** Counts the unread records and the dead letters below an offset, because they are gone. */
+    void countDeleted(Lane lane, long untilOffset) {
+        countExpired(lane.unreadBelow(untilOffset));
+        deadExpired += lane.deadLettersBelow(untilOffset);
+    }
+
+    private void countExpired(long offsets) {
         expired += offsets;
     }
 
@@ -234,6 +251,11 @@ final class TaskTable {
         return ready.size();
     }
 
+    /** Returns whether the task that was opened last is ready for its first attempt. */
+    boolean hasReadyNewTask() {
+        return newest != null && newest.grant.equals(Grant.NONE) && ready.contains(newest);
+    }
+
     int readySuspectCount() {
         return readySuspects.size();
     }
@@ -245,9 +267,19 @@ final class TaskTable {
         task.attempts++;
         task.dueMs = 0;
         task.holder = worker.holder;
-        task.grant = grant;
+        renew(task, grant);
         attach(task, worker, nowMs);
         store(task);
+    }
+
+    private static void renew(Task task, Grant grant) {
+        task.firstGrant = task.grant.equals(Grant.NONE) ? grant : task.firstGrant;
+        task.grant = grant;
+    }
+
+    /** Lets a held task count as done when its attempt ends, in whichever way. */
+    void endWithAttempt(Task task) {
+        task.hasSucceeded = true;
     }
 
     private void attach(Task task, Worker worker, long nowMs) {
@@ -286,19 +318,34 @@ final class TaskTable {
                 OptionalLong.empty());
     }
 
-    /** Ends an attempt whose worker has disappeared. The next one begins at once. */
+    /** Ends an attempt whose worker has disappeared. Only a suspect waits for the back-off (Q6). */
     void orphan(Task task) {
         detach(task);
         task.losses++;
-        afterFailure(task, State.LAPSED, "the worker disappeared", OptionalLong.of(0));
+        afterFailure(
+                task,
+                State.LAPSED,
+                "the worker disappeared",
+                task.isSuspect() ? OptionalLong.empty() : OptionalLong.of(0));
     }
 
-    /** Counts an attempt that cannot be delivered. An earlier grant no longer settles the task. */
-    void refuse(Task task, Grant grant, String error) {
+    /** Counts an attempt that cannot be delivered. */
+    void refuse(Task task, Grant grant, String error, OptionalLong delayMs) {
         detach(task);
         task.attempts++;
-        task.grant = grant;
-        afterFailure(task, State.LAPSED, error, OptionalLong.empty());
+        renew(task, grant);
+        afterFailure(task, State.LAPSED, error, delayMs);
+    }
+
+    /** Counts an attempt without a delivery, and leaves its time to those that still run (Q14). */
+    void withhold(Task task, Grant grant) {
+        long pauseMs =
+                settings.timeoutMs().orElse(0) + settings.backoffMs(task.attempts, task.offset);
+        refuse(
+                task,
+                grant,
+                "earlier attempts still run after the queue's timeout",
+                OptionalLong.of(pauseMs));
     }
 
     private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
@@ -331,6 +378,10 @@ final class TaskTable {
     }
 
     private void store(Task task) {
+        if (task.hasSucceeded) {
+            finish(task);
+            return;
+        }
         task.lane.pages.markChanged(task.page);
         markChanged(task.lane);
         list(task);

@@ -37,6 +37,9 @@ final class Worker {
     /** Tasks that were taken from it, and that it may still work on. */
     final NavigableMap<Grant, TaskId> lost = new TreeMap<>();
 
+    /** Most tasks that it has asked for. */
+    int places;
+
     int suspects;
     boolean stopped;
 

@@ -33,6 +33,9 @@ final class Workers {
     private final Set<Seat> polling = new LinkedHashSet<>();
     private final Map<Grant, Worker> losers = new HashMap<>();
 
+    /** Number of unanswered lost attempts at each record, by its id without a grant. */
+    private final Map<TaskId, Integer> copies = new HashMap<>();
+
     Workers(QueueMemory.Accounts memory) {
         this.memory = memory;
     }
@@ -54,6 +57,26 @@ final class Workers {
                                 seat ->
                                         seat.worker.lost.size()
                                                 >= Math.max(1, seat.poll.maxTasks()));
+    }
+
+    /** Returns whether lost attempts at one task, which may still run, crowd the workers (Q14). */
+    boolean isCrowdedBy(Task task) {
+        return !copies.isEmpty() && crowd(copies.getOrDefault(recordOf(task.id()), 0));
+    }
+
+    /** Returns whether all lost attempts together do. */
+    boolean isCrowded() {
+        return crowd(losers.size());
+    }
+
+    private boolean crowd(int attempts) {
+        return attempts > 1
+                && 2L * attempts
+                        >= workers.values().stream().mapToLong(worker -> worker.places).sum();
+    }
+
+    private static TaskId recordOf(TaskId id) {
+        return new TaskId(id.partition(), id.offset(), Grant.NONE);
     }
 
     /** Returns whether each worker has stopped and holds nothing, although its lease may last. */
@@ -103,6 +126,7 @@ final class Workers {
         Worker worker =
                 workers.computeIfAbsent(poll.holder().workerId(), any -> new Worker(poll.holder()));
         Seat seat = seat(worker, poll.stream());
+        worker.places = Math.max(worker.places, poll.maxTasks());
         seat.poll = poll;
         seat.answerMs = nowMs + POLL_MS;
         seat.leaseMs = nowMs + SESSION_MS;
@@ -180,6 +204,7 @@ final class Workers {
         worker.lost.put(id.grant(), id);
         worker.seats.values().forEach(seat -> seat.unannounced.add(id));
         losers.put(id.grant(), worker);
+        copies.merge(recordOf(id), 1, Integer::sum);
         memory.tasks().add(Task.BYTES);
     }
 
@@ -208,6 +233,7 @@ final class Workers {
         TaskId id = worker.lost.remove(grant);
         worker.seats.values().forEach(seat -> seat.unannounced.remove(id));
         losers.remove(grant);
+        copies.computeIfPresent(recordOf(id), (record, count) -> count == 1 ? null : count - 1);
         memory.tasks().add(-Task.BYTES);
     }
 }

@@ -142,6 +142,15 @@ final class QueueDriver {
         }
     }
 
+    /** Counts the unread records of a partition, as a survey does. */
+    void count(FakePartition partition) {
+        Optional<Read> read = queue().nextCensusRead(partition.id, partition.endOffset());
+        while (read.isPresent()
+                && queue().onCensusRead(read.get(), partition.read(read.get().from()))) {
+            read = queue().nextCensusRead(partition.id, partition.endOffset());
+        }
+    }
+
     /** Replaces the coordinator by one that has read the log. */
     void failOver() {
         QueueTable table = new QueueTable();

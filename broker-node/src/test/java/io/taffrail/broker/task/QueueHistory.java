@@ -208,6 +208,10 @@ final class QueueHistory {
             partition.deleteBelow(partition.endOffset() - random.nextInt(30));
             queue().onLogStart(partition.id, happens(2) ? partition.startOffset() : 0);
         }
+        if (happens(5)) {
+            queue().nextCensusRead(partition.id, partition.endOffset())
+                    .ifPresent(read -> queue().onCensusRead(read, partition.read(read.from())));
+        }
         if (happens(100)) {
             ledger.onRedrive(deadTopic.id, deadTopic.endOffset());
             queue().redrive(

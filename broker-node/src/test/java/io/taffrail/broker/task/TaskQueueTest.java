@@ -119,7 +119,7 @@ class TaskQueueTest {
     }
 
     @Test
-    void onlyTheLatestGrantSettlesATask() {
+    void onlyTheLatestGrantFailsATask() {
         Client hung = mail.join(1);
         mail.append(0);
         Client next = mail.join(1);
@@ -194,8 +194,8 @@ class TaskQueueTest {
                 worker.settle(DONE);
             }
             worker.die();
+            mail.pass(8_000);
         }
-
         assertThat(attempts).containsExactly(3, 3, 3);
         assertThat(mail.letters).extracting(letter -> letter.id().offset()).containsExactly(1L);
     }
@@ -331,6 +331,7 @@ class TaskQueueTest {
         mail.queue().onLogStart(mail.deadTopic.id, 4);
 
         assertThat(figures().entry().expired()).isEqualTo(3);
+        assertThat(figures().entry().deadExpired()).isOne();
     }
 
     @Test
@@ -338,6 +339,7 @@ class TaskQueueTest {
         mail.append(new long[5]);
         mail.join(5).die();
         mail.join(5).die();
+        mail.pass(2_000);
         Client last = mail.join(1);
         assertThat(figures().obstacle().orElseThrow())
                 .contains("4 tasks have each lost two workers");

@@ -9,6 +9,7 @@ import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.LogError;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 final class Changer {
     private final RemoteAdmin admin;
     private final Map<String, TopicDescription> newTopics = new HashMap<>();
+    private final List<String> warnings = new ArrayList<>();
 
     Changer(RemoteAdmin admin) {
         this.admin = admin;
@@ -71,6 +73,11 @@ final class Changer {
         return newTopics;
     }
 
+    /** Returns what the cluster has warned of in the changes that were made. */
+    List<String> warnings() {
+        return warnings;
+    }
+
     void make(Change change) {
         if (change instanceof Change.CreateTopic create) {
             await(admin.createTopic(create.topic()));
@@ -81,7 +88,10 @@ final class Changer {
         } else if (change instanceof Change.AddPartitions add) {
             await(admin.createPartitions(add.topic(), add.to()));
         } else if (change instanceof Change.CreateQueue create) {
-            await(admin.createQueue(create.queue(), create.settings(), create.start()));
+            await(admin.queues().create(create.queue(), create.settings(), create.start(), false))
+                    .value()
+                    .warning()
+                    .ifPresent(warnings::add);
         } else if (change instanceof Change.AlterQueue alter) {
             await(admin.alterQueue(alter.queue(), alter.to()));
         } else {

@@ -8,7 +8,9 @@ import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.group.DeadTopics;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Check of a file's queues against their topics as they will be, which the cluster cannot make
@@ -25,6 +27,7 @@ final class QueueCheck {
             Wanted wanted, Map<String, TopicDescription> topics, Map<String, QueueSettings> queues)
             throws Mistake {
         Map<String, String> ownersOfDeadTopics = new HashMap<>();
+        Map<String, String> sourcesOfDeadTopics = new HashMap<>();
         for (At<Wanted.Queue> at : wanted.queues()) {
             String name = at.value().name();
             QueueSettings queue =
@@ -38,9 +41,34 @@ final class QueueCheck {
                         "queues '%s' and '%s' must not have the same dead topic"
                                 .formatted(other, name));
             }
+            sourcesOfDeadTopics.put(dead, queue.topic());
             checkTopic(
                     at, queue.topic(), settingsAfter(queue.topic(), wanted, topics), queue.delay());
             checkTopic(at, dead, settingsAfter(dead, wanted, topics), Duration.ZERO);
+        }
+        for (At<Wanted.Queue> at : wanted.queues()) {
+            if (!queues.containsKey(at.value().name())) {
+                checkCircle(at, sourcesOfDeadTopics, ownersOfDeadTopics);
+            }
+        }
+    }
+
+    /**
+     * Follows dead letters backwards from a queue's topic. Both maps have the dead topics as keys.
+     */
+    private static void checkCircle(
+            At<Wanted.Queue> at, Map<String, String> sources, Map<String, String> owners)
+            throws Mistake {
+        Set<String> passed = new LinkedHashSet<>();
+        String topic = at.value().topic();
+        while (owners.containsKey(topic) && passed.add(owners.get(topic))) {
+            topic = sources.get(topic);
+        }
+        if (passed.contains(at.value().name())) {
+            throw new Mistake(
+                    at.line(),
+                    "dead letters would go round in a circle through the queues %s: choose another dead topic"
+                            .formatted(String.join(", ", passed)));
         }
     }
 

@@ -18,7 +18,8 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "delete",
         description = {
-            "Delete a work queue with its unfinished tasks. It must have no workers. Its two topics stay."
+            "Delete a work queue with its unfinished tasks. It must have no workers. Its two topics stay.",
+            "A new queue with the same name and dead topic takes over its dead letters."
         })
 final class DeleteCommand implements Callable<Integer> {
     private final Streams streams;
@@ -43,8 +44,12 @@ final class DeleteCommand implements Callable<Integer> {
         }
         streams.err()
                 .println(
-                        "deleted the queue '%s'; unfinished records: %s"
-                                .formatted(queue, unfinished(last)));
+                        "deleted the queue '%s'; unfinished records: %s; dead letters that stay in the topic '%s': %s"
+                                .formatted(
+                                        queue,
+                                        unfinished(last),
+                                        last.settings().deadTopic(),
+                                        QueueTables.cell(last.deadLetters())));
         return ExitCode.OK;
     }
 

@@ -24,9 +24,21 @@ final class QueueTables {
     static Table list(List<QueueDescription> queues) {
         Table table =
                 new Table(
-                        "QUEUE", "TOPIC", "WORKERS", "UNREAD", "WAITING", "DELAYED", "HELD", "DEAD",
-                        "EXPIRED", "OLDEST", "PROBLEM");
-        table.omitIfEmpty("PROBLEM");
+                        "QUEUE",
+                        "TOPIC",
+                        "WORKERS",
+                        "UNREAD",
+                        "WAITING",
+                        "DELAYED",
+                        "HELD",
+                        "DEAD",
+                        "EXPIRED",
+                        "OLDEST",
+                        "OLDEST DUE",
+                        "DYING",
+                        "EXPIRED DEAD",
+                        "PROBLEM");
+        table.omitIfEmpty("DYING", "EXPIRED DEAD", "PROBLEM");
         for (QueueDescription queue : queues) {
             table.row(
                     queue.queue(),
@@ -39,10 +51,10 @@ final class QueueTables {
                     cell(queue.deadLetters()),
                     queue.expiredTotal(),
                     queue.oldestAge().map(Table::time).orElse(UNKNOWN),
-                    queue.dying() == 0 || queue.problem().isEmpty()
-                            ? queue.problem()
-                            : "%s (%d tasks wait for that)"
-                                    .formatted(queue.problem(), queue.dying()));
+                    queue.oldestDueAge().map(Table::time).orElse(UNKNOWN),
+                    unlessZero(queue.dying()),
+                    unlessZero(queue.deadLettersExpiredTotal()),
+                    queue.problem());
         }
         return table;
     }
@@ -87,7 +99,11 @@ final class QueueTables {
         return table;
     }
 
-    private static Object cell(OptionalLong figure) {
+    private static Object unlessZero(long figure) {
+        return figure == 0 ? "" : figure;
+    }
+
+    static Object cell(OptionalLong figure) {
         return figure.isPresent() ? figure.getAsLong() : UNKNOWN;
     }
 }

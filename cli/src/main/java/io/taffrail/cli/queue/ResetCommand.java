@@ -72,7 +72,7 @@ final class ResetCommand implements Callable<Integer> {
                                             each.partition(),
                                             each.previousOffset(),
                                             each.offset(),
-                                            Math.max(0, each.offset() - each.previousOffset()),
+                                            each.skipped(),
                                             each.dropped()));
             table.writeTo(streams.out());
         }

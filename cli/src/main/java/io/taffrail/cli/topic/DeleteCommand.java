@@ -33,6 +33,8 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        QueueLosses losses = new QueueLosses(connection, streams, name);
+        losses.prepare();
         TopicId deleted = connection.ask(admin -> admin.deleteTopic(name));
         if (output.json()) {
             JsonLines.print(
@@ -43,6 +45,7 @@ final class DeleteCommand implements Callable<Integer> {
                     });
         }
         streams.err().println("deleted the topic '" + name + "', id " + deleted);
+        losses.warnOfDeletion();
         return ExitCode.OK;
     }
 }

@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
@@ -85,9 +86,13 @@ final class TrimCommand implements Callable<Integer> {
         }
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
-            show(
-                    TaffrailClient.await(
-                            admin.topics().deleteRecords(before.find(admin, named(admin)))));
+            Map<PartitionRef, OptionalLong> ends = before.find(admin, named(admin));
+            QueueLosses losses = new QueueLosses(connection, streams, name);
+            losses.prepare();
+            Map<PartitionRef, Reply<DeletedRecords>> deleted =
+                    TaffrailClient.await(admin.topics().deleteRecords(ends));
+            losses.warnOfTrim();
+            show(deleted);
         }
         if (!output.json() && (before.offset().isPresent() || before.timestampMs().isPresent())) {
             streams.err().println(SPACE);

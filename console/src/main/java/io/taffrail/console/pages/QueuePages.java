@@ -59,9 +59,7 @@ final class QueuePages {
                         () -> {})) {
             reader.read(
                     newest(queue).stream().toList(),
-                    record ->
-                            DeadLetterRow.of(record, queue.queue(), values)
-                                    .ifPresent(row -> rows.add(0, row)));
+                    record -> rows.add(0, DeadLetterRow.of(record, values)));
         }
         visit.render("part/deadLetters", "topic", topic, "rows", rows);
     }

@@ -6,7 +6,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.google.common.base.Ascii;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.console.values.Decoder;
-import java.util.Optional;
 
 /**
  * Dead letter as one line of a list. Its texts come from headers, which any producer may have
@@ -24,21 +23,15 @@ public record DeadLetterRow(
         Payload value) {
     private static final int MAX_CHARACTERS = 1_000;
 
-    /** Returns empty for a dead letter of another queue, which a redrive skips. */
-    public static Optional<DeadLetterRow> of(ConsumerRecord record, String queue, Decoder values) {
-        String owner = header(record, "origin-group");
-        if (!owner.isEmpty() && !owner.equals(queue)) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new DeadLetterRow(
-                        record.offset(),
-                        record.timestampMs(),
-                        origin(record),
-                        header(record, "attempts"),
-                        header(record, "error"),
-                        Payload.preview(record.key(), Decoder.AUTO),
-                        Payload.preview(record.value(), values)));
+    public static DeadLetterRow of(ConsumerRecord record, Decoder values) {
+        return new DeadLetterRow(
+                record.offset(),
+                record.timestampMs(),
+                origin(record),
+                header(record, "attempts"),
+                header(record, "error"),
+                Payload.preview(record.key(), Decoder.AUTO),
+                Payload.preview(record.value(), values));
     }
 
     private static String origin(ConsumerRecord record) {

@@ -9,26 +9,29 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.console.values.Decoder;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class DeadLetterRowTest {
-    private static Optional<DeadLetterRow> row(RecordHeader... headers) {
+    private static DeadLetterRow row(RecordHeader... headers) {
         return DeadLetterRow.of(
                 new ConsumerRecord(
                         PartitionRef.of("mail.dead", 0), 0, 0, 0, 0, null, null, List.of(headers)),
-                "mail",
                 Decoder.AUTO);
     }
 
     @Test
     void showsARepairedRecordBecauseARedriveRunsIt() {
-        assertThat(row().map(DeadLetterRow::origin)).hasValue("");
+        assertThat(row().origin()).isEmpty();
     }
 
     @Test
-    void hidesTheLettersOfAnotherQueue() {
-        assertThat(row(RecordHeader.of("taffrail-origin-group", "other".getBytes(UTF_8))))
-                .isEmpty();
+    void showsALetterThatWasCopiedFromAnotherQueue() {
+        assertThat(
+                        row(
+                                        RecordHeader.of(
+                                                "taffrail-origin-group", "other".getBytes(UTF_8)),
+                                        RecordHeader.of("taffrail-error", "no".getBytes(UTF_8)))
+                                .error())
+                .isEqualTo("no");
     }
 }

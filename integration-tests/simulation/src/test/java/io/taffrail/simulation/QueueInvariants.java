@@ -37,6 +37,7 @@ final class QueueInvariants {
     /** What the workers have seen of one record. */
     private static final class Attempts {
         private Grant newest = Grant.NONE;
+        private Grant first = Grant.NONE; // that a worker has seen
         private SimWorker holder; // of the newest grant; null before the first delivery
         private Optional<Outcome> outcome = Optional.empty(); // of the newest grant
         private int failures;
@@ -45,6 +46,9 @@ final class QueueInvariants {
 
         /** Value of {@code newestDone} when the first success was confirmed. */
         private Optional<Grant> confirmed = Optional.empty();
+
+        /** End of the partition at that time. Later records are dealt after the success. */
+        private long endAtConfirmation;
 
         boolean hasSucceeded() {
             return newestDone.isAfter(Grant.NONE);
@@ -58,6 +62,7 @@ final class QueueInvariants {
     private final Map<Place, String> wrongUnlessDead = new LinkedHashMap<>();
     private final Set<Place> dead = new HashSet<>();
     private final Set<QueueEffect> effects = EnumSet.noneOf(QueueEffect.class);
+    private final Map<Place, Grant> afterConfirmation = new LinkedHashMap<>();
     private boolean leasesLast;
     private boolean violated;
 
@@ -114,9 +119,10 @@ final class QueueInvariants {
             violated("Q2: %s has attempt %d".formatted(place, task.getAttempt()));
         }
         if (attempts.confirmed.filter(grant::isAfter).isPresent()) {
-            wrongUnlessDead.putIfAbsent(
-                    place,
-                    "2: %s was delivered again after its success was confirmed".formatted(place));
+            afterConfirmation.merge(place, grant, Comparators::max);
+        }
+        if (attempts.first.equals(Grant.NONE)) {
+            attempts.first = grant;
         }
         if (ordered) {
             checkOrder(place);
@@ -129,6 +135,28 @@ final class QueueInvariants {
             attempts.newest = grant;
             attempts.holder = worker;
             attempts.outcome = Optional.empty();
+        }
+    }
+
+    /**
+     * Judges a delivery that arrived after a confirmed success. A late success also ends a later
+     * attempt, whose delivery may be on its way (Q5). Its grant is then below those of all records
+     * that came after the success.
+     */
+    private void checkRepetition(Place place, Grant grant) {
+        long end = attemptsAt(place).endAtConfirmation;
+        boolean isDealtLater =
+                records.entrySet().stream()
+                        .filter(
+                                each ->
+                                        each.getKey().partition() == place.partition()
+                                                && each.getKey().offset() >= end)
+                        .map(each -> each.getValue().first)
+                        .anyMatch(first -> first.isAfter(Grant.NONE) && grant.isAfter(first));
+        if (leasesLast || isDealtLater) {
+            wrongUnlessDead.putIfAbsent(
+                    place,
+                    "2: %s was delivered again after its success was confirmed".formatted(place));
         }
     }
 
@@ -191,7 +219,10 @@ final class QueueInvariants {
      */
     void confirmed(Task task) {
         Attempts attempts = attemptsAt(placeOf(task));
-        attempts.confirmed = attempts.confirmed.or(() -> Optional.of(attempts.newestDone));
+        if (attempts.confirmed.isEmpty()) {
+            attempts.confirmed = Optional.of(attempts.newestDone);
+            attempts.endAtConfirmation = cluster.committedEnd(task.getPartition());
+        }
         reached(QueueEffect.CONFIRMED);
     }
 
@@ -244,6 +275,7 @@ final class QueueInvariants {
         if (!unfinished.isEmpty()) {
             reached(QueueEffect.EXPIRED);
         }
+        afterConfirmation.forEach(this::checkRepetition);
         wrongUnlessDead.forEach(
                 (place, what) -> {
                     if (!dead.contains(place) && !mayBeDeleted.test(place)) {

@@ -22,6 +22,8 @@ import java.util.OptionalLong;
  * @param oldestAge age of the oldest unfinished record, or zero
  * @param problem reason why records or dead letters wait, or an empty text
  * @param partitions those of the topic, and then those of the dead topic; none in a list of queues
+ * @param deadLettersExpiredTotal dead letters that were deleted before a redrive
+ * @param oldestDueAge longest time for which an unfinished record has been due, or zero
  */
 public record QueueDescription(
         String queue,
@@ -37,7 +39,44 @@ public record QueueDescription(
         long expiredTotal,
         Optional<Duration> oldestAge,
         String problem,
-        List<Partition> partitions) {
+        List<Partition> partitions,
+        long deadLettersExpiredTotal,
+        Optional<Duration> oldestDueAge) {
+    /** Creates a description with the figures of version 1.0.0. */
+    public QueueDescription(
+            String queue,
+            QueueSettings settings,
+            int workers,
+            OptionalLong unread,
+            int waiting,
+            int delayed,
+            int held,
+            int dying,
+            OptionalLong deadLetters,
+            long deadTotal,
+            long expiredTotal,
+            Optional<Duration> oldestAge,
+            String problem,
+            List<Partition> partitions) {
+        this(
+                queue,
+                settings,
+                workers,
+                unread,
+                waiting,
+                delayed,
+                held,
+                dying,
+                deadLetters,
+                deadTotal,
+                expiredTotal,
+                oldestAge,
+                problem,
+                partitions,
+                0,
+                Optional.empty());
+    }
+
     /**
      * Progress in one partition.
      *

@@ -6,5 +6,12 @@ package io.taffrail.client.admin;
  *
  * @param previousOffset offset of the next record that would have become a task
  * @param dropped number of open tasks that are forgotten
+ * @param skipped number of unread records that the queue passes over
  */
-public record QueueReset(int partition, long previousOffset, long offset, int dropped) {}
+public record QueueReset(
+        int partition, long previousOffset, long offset, int dropped, long skipped) {
+    /** Creates a result in which each offset counts as a record. */
+    public QueueReset(int partition, long previousOffset, long offset, int dropped) {
+        this(partition, previousOffset, offset, dropped, Math.max(0, offset - previousOffset));
+    }
+}

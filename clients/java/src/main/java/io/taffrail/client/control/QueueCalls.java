@@ -37,8 +37,10 @@ public final class QueueCalls {
      * Settings that a call has stored.
      *
      * @param previous settings before the call; empty if it has created the queue
+     * @param warning text about records that a new queue ignores
      */
-    public record Stored(QueueSettings settings, Optional<QueueSettings> previous) {}
+    public record Stored(
+            QueueSettings settings, Optional<QueueSettings> previous, Optional<String> warning) {}
 
     public CompletableFuture<Reply<Stored>> create(
             String queue, QueueSettings settings, StartFrom start, boolean validateOnly) {
@@ -86,6 +88,9 @@ public final class QueueCalls {
                                                 answer.hasPrevious()
                                                         ? Optional.of(
                                                                 settings(answer.getPrevious()))
+                                                        : Optional.empty(),
+                                                answer.hasWarning()
+                                                        ? Optional.of(answer.getWarning())
                                                         : Optional.empty())));
     }
 
@@ -148,15 +153,22 @@ public final class QueueCalls {
                         validateOnly,
                         cannot("reset", queue))
                 .thenApply(
-                        answer ->
-                                Reply.each(
-                                        answer.getPartitionsList(),
-                                        each ->
-                                                new QueueReset(
-                                                        each.getPartition(),
-                                                        each.getPreviousOffset(),
-                                                        each.getOffset(),
-                                                        each.getDroppedCount())));
+                        answer -> Reply.each(answer.getPartitionsList(), QueueCalls::resetResult));
+    }
+
+    private static QueueReset resetResult(io.taffrail.api.v1.QueueReset each) {
+        return each.hasSkippedCount()
+                ? new QueueReset(
+                        each.getPartition(),
+                        each.getPreviousOffset(),
+                        each.getOffset(),
+                        each.getDroppedCount(),
+                        each.getSkippedCount())
+                : new QueueReset(
+                        each.getPartition(),
+                        each.getPreviousOffset(),
+                        each.getOffset(),
+                        each.getDroppedCount());
     }
 
     public CompletableFuture<Void> delete(String queue) {
@@ -203,7 +215,11 @@ public final class QueueCalls {
                         ? Optional.of(Duration.ofMillis(queue.getOldestAgeMs()))
                         : Optional.empty(),
                 queue.getProblem(),
-                partitions.stream().map(QueueCalls::partition).toList());
+                partitions.stream().map(QueueCalls::partition).toList(),
+                queue.getDeadLettersExpiredTotal(),
+                queue.hasOldestDueAgeMs()
+                        ? Optional.of(Duration.ofMillis(queue.getOldestDueAgeMs()))
+                        : Optional.empty());
     }
 
     private static QueueDescription.Partition partition(QueuePartition each) {

@@ -264,7 +264,7 @@ class QueuesIT {
         long dueMs = System.currentTimeMillis() + 1_500;
         send(
                 ProducerSettings.defaults(),
-                Stream.of("" + dueMs, "soon", dueMs + "000", "0")
+                Stream.of("" + dueMs, "soon", dueMs + "0", "0")
                         .map(
                                 time ->
                                         ProducerRecord.of(name, time)
@@ -280,6 +280,13 @@ class QueuesIT {
                     .satisfiesExactly(
                             error -> assertThat(error).contains("decimal"),
                             error -> assertThat(error).contains("retention.ms"));
+            assertThat(deadLetters(2).get(0))
+                    .containsEntry("taffrail-origin-deliver-at", "soon")
+                    .doesNotContainKey("taffrail-deliver-at");
+
+            queue("redrive").requireDone();
+            assertThat(text(worker.next())).isEqualTo("soon#1");
+            assertThat(deadLetters(3).get(2).get("taffrail-error")).contains(name + ".dead");
         }
     }
 
@@ -479,7 +486,7 @@ class QueuesIT {
         create();
         create();
         assertThat(queue("create", "--topic", name, "--ordered").err())
-                .contains("exists with other settings");
+                .contains("exists with other settings (ordered is false, not true)");
         assertThat(queue("alter", "--max-attempts", "unlimited").out())
                 .containsPattern("maxAttempts +unlimited")
                 .containsPattern("backoff +1 second");
@@ -555,6 +562,10 @@ class QueuesIT {
                 .contains("must not be compacted");
         assertThat(applyWithNewTopics("a: {topic: unfit}, b: {topic: unfit, deadTopic: a.dead}"))
                 .contains("the same dead topic");
+        assertThat(
+                        applyWithNewTopics(
+                                "a: {topic: unfit, deadTopic: unfit-2}, b: {topic: unfit-2, deadTopic: unfit}"))
+                .contains("circle");
         assertThat(applyWithNewTopics("a: {topic: unfit, deadTopic: " + name + ".dead}"))
                 .contains("dead topic of another queue");
         assertThat(await(client.admin().listTopics("unfit", false))).isEmpty();
@@ -562,7 +573,7 @@ class QueuesIT {
 
     private String applyWithNewTopics(String queues) throws IOException {
         String yaml =
-                "topics: {unfit: {}, unfit-table: {config: {cleanup.policy: compact}}}\nqueues: {%s}\n";
+                "topics: {unfit: {}, unfit-2: {}, unfit-table: {config: {cleanup.policy: compact}}}\nqueues: {%s}\n";
         Path file = Files.writeString(folder.resolve("unfit.yaml"), yaml.formatted(queues));
         return new Taffrail(folder, process.api()).runHere("apply", file.toString()).err();
     }
@@ -572,5 +583,96 @@ class QueuesIT {
         create();
         send("a", "b");
         assertThat(queue("delete").requireDone().err()).contains("unfinished records: 2");
+    }
+
+    private String errorsOf(String... command) throws IOException {
+        return new Taffrail(folder, process.api()).runHere(command).err();
+    }
+
+    @Test
+    void copiedLettersOutliveTheirQueueAndRunOrAreCounted() throws Exception {
+        create();
+        String dead = name + ".dead";
+        send(
+                ProducerSettings.defaults(),
+                Stream.of("a", "b", "c")
+                        .map(
+                                value ->
+                                        ProducerRecord.of(dead, value)
+                                                .withHeader(
+                                                        "taffrail-origin-group",
+                                                        "other".getBytes(UTF_8))));
+        assertThat(queue("delete").err()).contains("'" + dead + "': 3");
+        create("--ordered");
+
+        assertThat(errorsOf("topic", "trim", dead, "--before", "1"))
+                .contains("unfinished records: 0, dead letters: 1");
+        assertThat(
+                        process.metric(
+                                "taffrail_queue_dead_letters_expired_total{queue=\""
+                                        + name
+                                        + "\"}"))
+                .isOne();
+        assertThat(queue("redrive").err()).contains("run again: 2");
+        try (WorkCall worker = work(1)) {
+            assertThat(text(worker.next())).isEqualTo("b#1");
+            assertThat(errorsOf("topic", "delete", dead))
+                    .contains("unfinished records: 2, dead letters: 0");
+        }
+        assertThat(errorsOf("queue", "create", name + "2", "--topic", name, "--dead-topic", dead))
+                .contains("dead topic of another queue");
+        queue("alter").requireDone();
+    }
+
+    @Test
+    void aNewQueueWarnsOfEarlierRecordsInItsDeadTopic() throws Exception {
+        node.createTopic(name + ".dead", 1);
+        send(ProducerSettings.defaults(), Stream.of(ProducerRecord.of(name + ".dead", "old")));
+        assertThat(queue("create", "--topic", name).requireDone().err())
+                .contains("warning", "up to 1 earlier records");
+    }
+
+    @Test
+    void aQueueThatClosesACircleIsRefused() throws Exception {
+        create();
+        await(
+                client.admin()
+                        .createQueue(
+                                name + "2",
+                                QueueSettings.of(name + ".dead"),
+                                StartFrom.earliest()));
+        for (String topic : List.of(name + ".dead", name + "2.dead")) {
+            assertThat(
+                            errorsOf(
+                                    "queue",
+                                    "create",
+                                    name + "3",
+                                    "--topic",
+                                    topic,
+                                    "--dead-topic",
+                                    name))
+                    .contains("circle");
+        }
+    }
+
+    @Test
+    void markersAndAbortedRecordsAreNoJobs() throws Exception {
+        String topic = name;
+        name += "-queue"; // the writer's group has the topic's name
+        queue("create", "--topic", topic, "--delay", "1h").requireDone();
+        StubTransactions writer = new StubTransactions(node.channel(), topic);
+        writer.commit(writer.begin("a"));
+        writer.forceAbort(writer.begin("aborted"));
+        writer.append("b");
+        writer.settle();
+
+        Deadline.await("two records are unread", () -> described().unread().orElse(0) == 2);
+        assertThat(described().oldestDueAge()).hasValue(Duration.ZERO);
+        queue("alter", "--delay", "0").requireDone();
+        assertThat(described().oldestDueAge().orElseThrow()).isPositive();
+        assertThat(queue("reset", "--to", "latest", "--dry-run", "-o", "json").out())
+                .contains("\"skippedCount\":\"2\"");
+        assertThat(errorsOf("topic", "trim", topic, "--before", "latest"))
+                .contains("'" + name + "' has lost unfinished records: 2,");
     }
 }

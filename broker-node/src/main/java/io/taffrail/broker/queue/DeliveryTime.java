@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.api.BoundedText;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.regex.Pattern;
+
+/**
+ * Time that a record's header asks for (Q9). Pure.
+ *
+ * @param dueMs time before which the record is not delivered, or 0
+ * @param defect reason why the record becomes a dead letter instead
+ */
+record DeliveryTime(long dueMs, Optional<String> defect) {
+    static final String HEADER = "taffrail-deliver-at";
+
+    /**
+     * Name of the header in a dead letter, if it would keep the letter from a queue on the dead
+     * topic.
+     */
+    static final String HEADER_IN_LETTER = "taffrail-origin-deliver-at";
+
+    private static final DeliveryTime AT_ONCE = new DeliveryTime(0, Optional.empty());
+
+    /**
+     * Zero, or the years 1973 to 5138. Seconds and delays have fewer digits, and microseconds more.
+     */
+    private static final Pattern TIME = Pattern.compile("0{1,18}|0{0,6}[1-9][0-9]{11,13}");
+
+    private static final int SHOWN_BYTES = 40;
+
+    static DeliveryTime ofRecord(TaskContent content, OptionalLong retentionMs) {
+        return content.header(HEADER)
+                .map(
+                        value ->
+                                parse(value)
+                                        .map(dueMs -> within(retentionMs, content, dueMs))
+                                        .orElseGet(() -> malformed(value)))
+                .orElse(AT_ONCE);
+    }
+
+    /**
+     * Returns the time of a redriven letter. Ignores a malformed one, with which it could never
+     * run.
+     */
+    static DeliveryTime ofLetter(TaskContent content, OptionalLong retentionMs) {
+        return content.header(HEADER)
+                .or(() -> content.header(HEADER_IN_LETTER))
+                .flatMap(DeliveryTime::parse)
+                .map(dueMs -> within(retentionMs, content, dueMs))
+                .orElse(AT_ONCE);
+    }
+
+    /** Returns whether a record has a header that is malformed, or in the future. */
+    static boolean holdsBack(TaskContent content, long nowMs) {
+        return content.header(HEADER)
+                .filter(value -> parse(value).orElse(Long.MAX_VALUE) > nowMs)
+                .isPresent();
+    }
+
+    private static Optional<Long> parse(ByteString value) {
+        return Optional.of(value.toStringUtf8())
+                .filter(text -> TIME.matcher(text).matches())
+                .map(Long::valueOf);
+    }
+
+    private static DeliveryTime malformed(ByteString value) {
+        String why =
+                "the header %s is '%s', but must be whole milliseconds since 1970, as decimal text: not seconds, microseconds or a delay";
+        return new DeliveryTime(
+                0,
+                Optional.of(
+                        why.formatted(HEADER, BoundedText.cut(value.toStringUtf8(), SHOWN_BYTES))));
+    }
+
+    private static DeliveryTime within(OptionalLong retentionMs, TaskContent content, long dueMs) {
+        if (dueMs - content.record().getAppendTimeMs() <= retentionMs.orElse(Long.MAX_VALUE)) {
+            return new DeliveryTime(dueMs, Optional.empty());
+        }
+        String why =
+                "the header %s names a time after the record's deletion by retention.ms (%d) of topic %s";
+        return new DeliveryTime(
+                0, Optional.of(why.formatted(HEADER, retentionMs.getAsLong(), content.topic())));
+    }
+}

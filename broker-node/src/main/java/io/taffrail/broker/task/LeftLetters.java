@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.LogPosition;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+
+/**
+ * Places at which the dead letters of deleted queues begin, for new queues with their names (Q11).
+ * There is at most one for each partition that exists.
+ */
+final class LeftLetters {
+    private record Left(String queue, long offset) {}
+
+    private final SortedMap<PartitionId, Left> places = new TreeMap<>();
+    private final Consumer<QueueRecord> log;
+
+    LeftLetters(Consumer<QueueRecord> log) {
+        this.log = log;
+    }
+
+    /** Takes a stored cursor that has no queue. Deletes it unless it is in a dead topic. */
+    void add(String queue, PartitionId partition, QueueRecord.Cursor cursor) {
+        if (cursor.limit().isEmpty()) {
+            delete(queue, partition);
+            return;
+        }
+        Left former = places.put(partition, new Left(queue, cursor.redriveOffset()));
+        if (former != null) {
+            delete(former.queue, partition);
+        }
+    }
+
+    Optional<Long> find(String queue, PartitionId partition) {
+        return Optional.ofNullable(places.get(partition))
+                .filter(left -> left.queue.equals(queue))
+                .map(Left::offset);
+    }
+
+    /**
+     * Returns where a new queue begins in a partition of its dead topic. Its cursor replaces the
+     * one that was left.
+     */
+    LogPosition take(String queue, PartitionId partition, LogPosition end) {
+        Optional<Long> left = find(queue, partition);
+        left.ifPresent(offset -> places.remove(partition));
+        return left.filter(offset -> offset < end.offset())
+                .map(offset -> new LogPosition(offset, OptionalInt.empty()))
+                .orElse(end);
+    }
+
+    void removeIf(BiPredicate<String, PartitionId> which) {
+        for (PartitionId partition : List.copyOf(places.keySet())) {
+            if (which.test(places.get(partition).queue, partition)) {
+                delete(places.remove(partition).queue, partition);
+            }
+        }
+    }
+
+    private void delete(String queue, PartitionId partition) {
+        log.accept(new QueueRecord.OfCursor(queue, partition, Optional.empty()));
+    }
+}

@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import static io.taffrail.broker.task.QueueDriver.settings;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.task.QueueDriver.Client;
+import io.taffrail.model.LogError;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Histories in which one job must not use up the workers of others (Q5, Q6, Q14). */
+class SharedWorkersTest {
+    private static final Outcome DONE = new Outcome.Done();
+    private static final long ATTEMPT_MS = QueueDriver.TIMEOUT_MS + 8_000;
+
+    private QueueDriver mail = new QueueDriver(settings(false, 5, 0, 100), 64 << 20);
+
+    private int open() {
+        return mail.queue().partitions().get(0).open();
+    }
+
+    @Test
+    void aBurstGoesToTheWorkersWithTheFewestTasks() {
+        Client busy = mail.join(8);
+        mail.append(0, 0, 0);
+        List<Client> idle = List.of(mail.join(8), mail.join(8), mail.join(1));
+        mail.append(new long[7]);
+        assertThat(busy.tasks).hasSize(3);
+        assertThat(idle).map(worker -> worker.tasks.size()).containsExactly(3, 3, 1);
+    }
+
+    @Test
+    void aLargeRecordGoesToAWorkerThatAcceptsIt() {
+        Client large = mail.join(2);
+        mail.append(0);
+        Client small = mail.join(2);
+        small.maxBytes = 10;
+        assertThat(small.poll()).isEmpty();
+        mail.append(0);
+        assertThat(large.tasks).extracting(Delivery.Dealt::attempt).containsExactly(1, 1);
+    }
+
+    @Test
+    void aJobThatIsPostponedWithoutAPauseLetsOthersRun() {
+        Client worker = mail.join(1);
+        mail.append(0, 0);
+        worker.settle(new Outcome.Postpone(OptionalLong.of(0)));
+        assertThat(worker.offsets()).containsExactly(1L);
+    }
+
+    @Test
+    void jobsThatArePostponedInTurnLetOthersRun() {
+        Client worker = mail.join(1);
+        mail.append(new long[6]);
+        Set<Long> seen = new HashSet<>();
+        for (int i = 0; i < 40; i++) {
+            seen.addAll(worker.offsets());
+            worker.settle(new Outcome.Postpone(OptionalLong.of(0)));
+        }
+        assertThat(seen).hasSize(6);
+    }
+
+    @Test
+    void aJobWaitsForTheBackOffFromItsSecondLostWorkerOn() {
+        mail.append(0);
+        mail.join(1).die();
+        Client second = mail.join(1);
+        assertThat(second.tasks).hasSize(1);
+        second.die();
+        Client third = mail.join(1);
+        mail.pass(1_500);
+        assertThat(third.tasks).isEmpty();
+        mail.pass(500);
+        assertThat(third.tasks).hasSize(1);
+    }
+
+    @Test
+    void aJobThatHangsLeavesHalfOfThePlacesAndIsReported() {
+        List<Client> workers = Stream.generate(() -> mail.join(1)).limit(4).toList();
+        mail.append(0);
+        mail.pass(5 * ATTEMPT_MS);
+        assertThat(workers).filteredOn(worker -> worker.tasks.isEmpty()).hasSize(2);
+        assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
+        assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
+    }
+
+    @Test
+    void aLateSuccessEndsTheNextAttempt() {
+        Client slow = mail.join(1);
+        mail.append(0);
+        Client next = mail.join(1);
+        mail.pass(ATTEMPT_MS);
+        assertThat(slow.settle(DONE)).isEmpty();
+        assertThat(next.lost).containsExactly(next.tasks.get(0).id());
+        mail.failOver();
+        assertThat(open()).isZero();
+    }
+
+    @Test
+    void aLateSuccessCountsAfterTheLeaseButNotFromAnotherPrincipal() {
+        Client paused = mail.join(Optional.of("alice"), 1);
+        mail.append(0);
+        paused.die();
+        mail.join(Optional.of("alice"), 1);
+        assertThat(mail.join(Optional.of("bob"), 1).settle(paused.tasks.get(0).id(), DONE))
+                .contains(LogError.GRANT_LOST);
+        assertThat(paused.settle(DONE)).isEmpty();
+        assertThat(open()).isZero();
+    }
+
+    @Test
+    void aLateSuccessFreesAKeyOnlyWhenTheNextAttemptEnds() {
+        mail = new QueueDriver(settings(true, 2, 0, 100), 64 << 20);
+        Client worker = mail.join(3);
+        mail.append(7, 7);
+        mail.pass(ATTEMPT_MS);
+        worker.settle(DONE);
+        assertThat(worker.offsets()).containsExactly(0L);
+        mail.pass(QueueDriver.TIMEOUT_MS);
+        assertThat(worker.offsets()).containsExactly(0L, 1L);
+        assertThat(mail.letters).isEmpty();
+    }
+
+    @Test
+    void aLateSuccessDoesNotCountForAnotherRecordAtItsOffset() {
+        Client worker = mail.join(2);
+        mail.append(0);
+        mail.topic.truncate(0);
+        mail.append(0);
+        assertThat(worker.offsets()).containsExactly(0L, 0L);
+        assertThat(worker.settle(DONE)).contains(LogError.GRANT_LOST);
+        assertThat(open()).isOne();
+    }
+}
