@@ -89,6 +89,15 @@ final class ControllerStateMachine extends BaseStateMachine {
         return state;
     }
 
+    /** Returns Raft's part of this member. It exists before the member's port opens. */
+    RaftServer.Division division() {
+        try {
+            return getServer().join().getDivision(getGroupId());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
     /** Marks the end of this member as intended, so that it is not reported. */
     void expectClose() {
         ended.set(true);

@@ -180,6 +180,7 @@ public final class RaftStart {
                         builder.protocolNegotiator(new RaftNegotiator(tls.get()));
                     }
                     return builder.intercept(new DurableVotes(machine::forceVote))
+                            .intercept(new SnapshotMembers(machine::division))
                             .intercept(new RoomForRequests(makeRoom))
                             .intercept(new AddresseeCheck(self));
                 });

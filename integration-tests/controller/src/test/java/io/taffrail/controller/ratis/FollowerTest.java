@@ -8,6 +8,7 @@ import io.taffrail.controller.TestSettings;
 import io.taffrail.controller.membership.Formation;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.model.cluster.DirectoryId;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,9 +23,14 @@ import java.util.stream.LongStream;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto.AppendResult;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.MetadataProto;
+import org.apache.ratis.proto.RaftProtos.RaftConfigurationProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
+import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.proto.grpc.RaftServerProtocolServiceGrpc;
@@ -67,15 +73,15 @@ class FollowerTest {
                             .build();
             try {
                 StreamObserver<AppendEntriesRequestProto> stream =
-                        RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(replies());
+                        RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(into(replies));
                 long next = 0;
                 for (int round = 0; round < ROUNDS; round++) {
                     stream.onNext(entries(next, 1));
                     stream.onNext(entries(next, 3)); // sent again, with newer entries
-                    reply();
-                    long acknowledged = reply().getMatchIndex();
+                    reply(replies);
+                    long acknowledged = reply(replies).getMatchIndex();
                     stream.onNext(after(acknowledged).build());
-                    assertThat(reply().getResult())
+                    assertThat(reply(replies).getResult())
                             .as("what follows on entry %d, which it acknowledged", acknowledged)
                             .isEqualTo(AppendResult.SUCCESS);
                     next = acknowledged + 1;
@@ -90,6 +96,75 @@ class FollowerTest {
         }
     }
 
+    @Test
+    void lateAndRepeatedSnapshotsLeaveTheMembersAlone() throws Exception {
+        try (RaftMember member = follower()) {
+            ManagedChannel channel =
+                    NettyChannelBuilder.forTarget(member.members().get(0).raftAddress())
+                            .usePlaintext()
+                            .build();
+            try {
+                var stream =
+                        RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(into(replies));
+                stream.onNext(entries(0, 9));
+                reply(replies);
+                stream.onNext(after(8).setLeaderCommit(8).build());
+                reply(replies);
+                Path file = folder.resolve("raft/" + CLUSTER + "/current/raft-meta.conf");
+
+                assertThat(install(channel, TERM, 8, members(5, LEADER, FOLLOWER)))
+                        .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+                assertThat(member.memberCount()).as("members that it had missed").isEqualTo(2);
+                Files.delete(file);
+
+                assertThat(install(channel, TERM - 1, 20, members(2, LEADER)))
+                        .isEqualTo(InstallSnapshotResult.NOT_LEADER);
+                assertThat(member.memberCount())
+                        .as("after a former leader's snapshot")
+                        .isEqualTo(2);
+                assertThat(install(channel, TERM, 3, members(2, LEADER)))
+                        .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+                assertThat(member.memberCount()).as("after an older snapshot").isEqualTo(2);
+                assertThat(install(channel, TERM, 8, members(5, LEADER, FOLLOWER)))
+                        .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
+                assertThat(file).as("written again").doesNotExist();
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    private static InstallSnapshotResult install(
+            ManagedChannel channel, long term, long index, LogEntryProto members) throws Exception {
+        var request =
+                InstallSnapshotRequestProto.newBuilder()
+                        .setServerRequest(after(-1).getServerRequest())
+                        .setLeaderTerm(term)
+                        .setLastRaftConfigurationLogEntryProto(members);
+        request.getSnapshotChunkBuilder()
+                .setDone(true)
+                .getTermIndexBuilder()
+                .setTerm(term)
+                .setIndex(index);
+        var answers = new LinkedBlockingQueue<CompletableFuture<InstallSnapshotReplyProto>>();
+        RaftServerProtocolServiceGrpc.newStub(channel)
+                .installSnapshot(into(answers))
+                .onNext(request.build());
+        return reply(answers).getResult();
+    }
+
+    private static LogEntryProto members(long index, PeerName... names) {
+        var members = RaftConfigurationProto.newBuilder();
+        for (PeerName name : names) {
+            members.addPeers(
+                    RaftPeerProto.newBuilder()
+                            .setId(id(name))
+                            .setAddress("127.0.0.1:0")
+                            .setClientAddress("127.0.0.1:0"));
+        }
+        return LogEntryProto.newBuilder().setIndex(index).setConfigurationEntry(members).build();
+    }
+
     /** Returns a member that knows no others yet and accepts every leader. */
     private RaftMember follower() throws Exception {
         ControllerSettings settings = TestSettings.alone(folder);
@@ -101,10 +176,10 @@ class FollowerTest {
                 .start(formation, List.of(), Optional.empty());
     }
 
-    private StreamObserver<AppendEntriesReplyProto> replies() {
+    private static <T> StreamObserver<T> into(Queue<CompletableFuture<T>> replies) {
         return new StreamObserver<>() {
             @Override
-            public void onNext(AppendEntriesReplyProto reply) {
+            public void onNext(T reply) {
                 replies.add(CompletableFuture.completedFuture(reply));
             }
 
@@ -118,9 +193,8 @@ class FollowerTest {
         };
     }
 
-    private AppendEntriesReplyProto reply() throws Exception {
-        CompletableFuture<AppendEntriesReplyProto> reply =
-                replies.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
+    private static <T> T reply(BlockingQueue<CompletableFuture<T>> replies) throws Exception {
+        CompletableFuture<T> reply = replies.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
         assertThat(reply).as("an answer").isNotNull();
         return reply.get();
     }
