@@ -12,46 +12,19 @@ import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.Routing;
-import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Compression;
-import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 /** Tests reads at a broker whose follower knows less than the leader, or fails (P28, P29). */
-class FollowerFetchTest {
+class FollowerFetchTest extends LeaderAndFollower {
     private static final LogFailure STOPPED = LogFailure.of(LogError.NOT_LEADER, "stopped");
-
-    private FetchFixture there;
-    private FetchFixture here;
-    private FakePartitionLeader leader;
-    private FakePartitionLeader follower;
-
-    @BeforeEach
-    void start(@TempDir Path directory) {
-        there = new FetchFixture(directory.resolve("there"));
-        here = new FetchFixture(directory.resolve("here"));
-        leader = there.lead("a");
-        follower = here.follow(leader);
-        here.partitions().put("a", 0, there.asSeenElsewhere(leader));
-        here.cluster().apply(TestImages.topic("a", leader.partition().topicId(), 1, 3));
-    }
-
-    @AfterEach
-    void stop() {
-        here.close();
-        there.close();
-    }
 
     private void write(String... values) {
         Batches.append(follower, Batches.of(Compression.NONE, values));

@@ -11,40 +11,19 @@ import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.model.LogError;
-import io.taffrail.testsupport.TestImages;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests trims that pass a start after a broker has found it, and before it is read (P28). */
-class PassedStartTest {
-    private FetchFixture there;
-    private FetchFixture here;
-    private FakePartitionLeader leader;
-    private FakePartitionLeader follower;
-
+class PassedStartTest extends LeaderAndFollower {
     @BeforeEach
-    void start(@TempDir Path directory) {
-        there = new FetchFixture(directory.resolve("there"));
-        here = new FetchFixture(directory.resolve("here"));
-        leader = there.lead("a");
-        follower = here.follow(leader);
-        here.partitions().put("a", 0, there.asSeenElsewhere(leader));
-        here.cluster().apply(TestImages.topic("a", leader.partition().topicId(), 1, 3));
+    void write() {
         Batches.appendEach(leader, "x", "y", "z");
         Batches.appendEach(follower, "x", "y", "z");
-    }
-
-    @AfterEach
-    void stop() {
-        here.close();
-        there.close();
     }
 
     static List<StartPosition> starts() {
