@@ -39,6 +39,16 @@
       <artifactId>sts</artifactId>
     </dependency>
     <dependency>
+      <!-- Gets keys for a profile with single sign-on. The SDK finds it by reflection. -->
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>sso</artifactId>
+    </dependency>
+    <dependency>
+      <!-- Renews the token of such a profile. -->
+      <groupId>software.amazon.awssdk</groupId>
+      <artifactId>ssooidc</artifactId>
+    </dependency>
+    <dependency>
       <!-- HTTP client of sts. Requests to the bucket use S3Transport. -->
       <groupId>software.amazon.awssdk</groupId>
       <artifactId>url-connection-client</artifactId>
