@@ -165,7 +165,8 @@ public final class ReplicaLogs {
             if (entry.leader().isEmpty()) {
                 return false;
             }
-            boolean mayBeLastCopy = entry.hasDamagedLeader() || entry.loss().isPresent();
+            boolean mayBeLastCopy =
+                    entry.hasDamagedLeader() || entry.loss().isPresent() || entry.isUnderMinIsr();
             knownEnds.remove(partition.directoryName());
             former.empty(replica.placedIndex(), mayBeLastCopy);
             LOG.info(

@@ -282,6 +282,18 @@ class UnfinishedCopyTest {
         assertThat(values(3)).contains("1", "2", "3", "4", "5");
     }
 
+    @Test
+    void p22AStrayLeavesItsSegmentsToTheOperatorWhileTooFewReplicasAreInSync() throws IOException {
+        deleteWithoutThird();
+        script.isr(1);
+
+        script.add(3);
+        script.replicate(3);
+
+        assertThat(values(3)).isEqualTo(values(1));
+        assertThat(removedFiles(3)).isNotEmpty();
+    }
+
     private void returnWithoutLeader() throws IOException {
         deleteWithoutThird();
         script.loseLeader();
