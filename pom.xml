@@ -757,8 +757,8 @@
         </property>
       </activation>
       <properties>
-        <test.forks>2</test.forks>
-        <test.jvm.compilers></test.jvm.compilers>
+        <!-- With its usual inlining, the second compiler takes as much processor time as the simulations. -->
+        <test.jvm.compilers>-XX:MaxInlineLevel=5 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500</test.jvm.compilers>
         <distribution.phase>none</distribution.phase>
       </properties>
     </profile>
