@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.compatibility;
 
+import io.taffrail.conformance.NodePackage;
 import io.taffrail.node.Command;
 import io.taffrail.node.polyglot.Python;
 import java.io.IOException;
@@ -42,7 +43,17 @@ enum ClientPackage {
             Command.of("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit")
                     .in(copy)
                     .runToInstall();
-            Command.of("npx", "tsc").in(copy).run().requireDone();
+            Command.of("npx", "tsc", "--noCheck").in(copy).run().requireDone();
+        }
+
+        @Override
+        void installCurrent(Path copy) throws IOException {
+            Path built = NodePackage.built();
+            Command.of("cp", "-R", "package.json", "tsconfig.json", "src", "build", copy)
+                    .in(built)
+                    .run()
+                    .requireDone();
+            Files.createSymbolicLink(copy.resolve("node_modules"), built.resolve("node_modules"));
         }
 
         @Override
@@ -75,6 +86,11 @@ enum ClientPackage {
                 .run()
                 .requireDone();
         build(copy);
+    }
+
+    /** Puts the built package of this tree into an empty folder. */
+    void installCurrent(Path copy) throws IOException {
+        install(Path.of("../.."), copy);
     }
 
     /** Returns the public names of an installed package. */

@@ -27,7 +27,7 @@ class ReleasedPackagesIT {
     @ParameterizedTest
     @EnumSource
     void keepsPublicNames(ClientPackage client) throws Exception {
-        client.install(Path.of("../.."), copy);
+        client.installCurrent(copy);
         client.released().requireAllIn(client.names(copy));
     }
 

@@ -10,13 +10,16 @@ import java.nio.file.Path;
  * Copy of the Node package for the tests of one JVM, because npm writes beside the sources.
  * Thread-safe.
  */
-final class NodePackage {
+public final class NodePackage {
     private static Path copy; // null until the first request
 
     private NodePackage() {}
 
-    /** Returns the folder of the copy. The first call installs its compiler and linters. */
-    static synchronized Path withTools() throws IOException {
+    /**
+     * Returns the folder of the copy. The first call installs its tools, checks its types and
+     * compiles it.
+     */
+    public static synchronized Path built() throws IOException {
         if (copy == null) {
             Path folder = Path.of("target", "node-package").toAbsolutePath();
             Command.of("rm", "-rf", folder).run().requireDone();
@@ -33,6 +36,7 @@ final class NodePackage {
                             "--no-fund")
                     .in(folder.resolve("node"))
                     .runToInstall();
+            Command.of("npx", "tsc").in(folder.resolve("node")).run().requireDone();
             copy = folder.resolve("node");
         }
         return copy;

@@ -145,7 +145,7 @@ enum Toolchain {
             Command.of("go", "install", STATICCHECK)
                     .with("GOBIN", folder.toString())
                     .runToInstall();
-            // With -race, vet reuses the libraries that the tests compile.
+            // With -race, the linters reuse the libraries that the tests compile.
             Path staticcheck = folder.resolve("staticcheck");
             Path adapter = ADAPTERS.resolve("adapter.go");
             Path names = ADAPTERS.resolve("names/names.go");
@@ -157,18 +157,22 @@ enum Toolchain {
                     Command.of("go", "vet", "-race", "./...").in(source()),
                     Command.of("go", "vet", "-race", adapter).in(source()),
                     Command.of("go", "vet", "-race", names).in(source()),
-                    Command.of(staticcheck, "./...").in(source()),
-                    Command.of(staticcheck, ".").in(EXAMPLES.resolve("sink")),
-                    Command.of(staticcheck, adapter).in(source()),
-                    Command.of(staticcheck, names).in(source()),
+                    lint(staticcheck, "./...").in(source()),
+                    lint(staticcheck, ".").in(EXAMPLES.resolve("sink")),
+                    lint(staticcheck, adapter).in(source()),
+                    lint(staticcheck, names).in(source()),
                     Command.of("go", "test", "-race", "-count=1", "./...").in(source()));
+        }
+
+        private Command lint(Path linter, Object code) {
+            return Command.of(linter, code).with("GOFLAGS", "-race -trimpath");
         }
     },
     NODE("node", "mjs") {
         @Override
         List<Library> install(Path project) throws IOException {
-            Path copy = NodePackage.withTools();
-            shell(copy, "npx tsc && npm pack --ignore-scripts --silent").run().requireDone();
+            Path copy = NodePackage.built();
+            shell(copy, "npm pack --ignore-scripts --silent").run().requireDone();
             Files.writeString(project.resolve("package.json"), "{}");
             shell(
                             project,
@@ -211,7 +215,7 @@ enum Toolchain {
 
         @Override
         List<Command> checks(Path folder) throws IOException {
-            Path copy = NodePackage.withTools();
+            Path copy = NodePackage.built();
             Files.copy(ADAPTERS.resolve("adapter.mjs"), copy.resolve("adapter.mjs"));
             Files.copy(ADAPTERS.resolve("names/names.mjs"), copy.resolve("names.mjs"));
             Files.copy(BENCHMARKS.resolve("bench.mjs"), copy.resolve("bench.mjs"));
@@ -225,7 +229,7 @@ enum Toolchain {
                         copy.resolve(script));
             }
             return List.of(
-                    Command.of("npm", "run", "check").in(copy),
+                    Command.of("npm", "run", "check:built").in(copy),
                     Command.of("npm", "run", "check:hosts").in(copy));
         }
     };
