@@ -113,7 +113,7 @@ func (c *Consumer) ProcessBatches(ctx context.Context, options BatchOptions, han
 			return err
 		}
 		defer c.subscription.locked((*inbox).settleAll)
-		return (&list{c, f, handle, loans}).process(ctx)
+		return (&list{c, f, guarded(f, handle), loans}).process(ctx)
 	})
 }
 
@@ -152,7 +152,7 @@ func (b *list) process(ctx context.Context) error {
 	return nil
 }
 
-// isolate tries each record alone, as a repetition of the last attempt.
+// isolate tries each record alone, as a repetition of the last attempt. After a rejection, more may follow.
 func (b *list) isolate(ctx context.Context, failed int) error {
 	for result := (outcome{}); ; {
 		if err := b.wait(ctx, result.delay); err != nil || len(b.loans) == 0 {
@@ -164,7 +164,7 @@ func (b *list) isolate(ctx context.Context, failed int) error {
 		}
 		records[0].copyBytes()
 		l.given.Store(1)
-		if result = b.failures.after(ctx, b.handle(ctx, records), failed-1, l, l.chunks[0], 0); result.done {
+		if result = b.failures.after(ctx, b.handle(ctx, records), max(failed-1, result.failures), l, l.chunks[0], 0); result.done {
 			l.done.Store(1)
 		}
 		if result.err != nil {

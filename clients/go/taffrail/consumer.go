@@ -98,6 +98,7 @@ func (c *Consumer) Run(ctx context.Context, handle Handler) error {
 }
 
 func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler) error {
+	handle = guarded(f, handle)
 	return c.inTurns(ctx, serial, singleRecords, f.prepare, func(l *loan, earlier postponement) error {
 		var slab []Record
 		defer time.AfterFunc(turn, func() { l.interrupted.Store(true) }).Stop()
