@@ -472,7 +472,7 @@ groups:
           summary: Topics accept larger batches than a broker can serve to Kafka's clients.
           description: Kafka's producers cannot send such a batch, and Kafka's consumers stop at it.
           runbook: >-
-            `taffrail cluster health` names the topics and the heap that they need. Raise the heap of the brokers, or lower
+            `taffrail cluster health` names the topics and the limit. Raise the heap of the brokers, or lower
             `max.message.bytes`. If Kafka's clients never use these topics, silence this alert.
           manual: docs/operations.md#taffrailkafkabatchlimit
 

@@ -144,6 +144,8 @@ public final class Node implements AutoCloseable {
                                             onDeath))
                             : Optional.empty();
             broker.ifPresent(started::add);
+            security.ifPresent(
+                    secured -> broker.ifPresent(each -> each.addNotices(secured::notices)));
             registerMetrics(environment);
             int connections = acceptedConnections(environment);
             api = startApi(listen, connections);
