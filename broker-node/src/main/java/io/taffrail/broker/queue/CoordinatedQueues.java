@@ -306,7 +306,8 @@ final class CoordinatedQueues implements QueueCoordinator {
         if (!rounds.mayBegin()) {
             return false;
         }
-        rounds.begin(QueueRecords.batches(queues.takeRecords(), now.wallMs()));
+        int featureLevel = environment.cluster().image().featureLevel();
+        rounds.begin(QueueRecords.batches(queues.takeRecords(), now.wallMs(), featureLevel));
         return true;
     }
 

@@ -22,6 +22,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -49,7 +50,8 @@ final class QueueRecords {
 
     private QueueRecords() {}
 
-    static List<ProducedBatch> batches(List<QueueRecord> records, long timestampMs) {
+    static List<ProducedBatch> batches(
+            List<QueueRecord> records, long timestampMs, int featureLevel) {
         if (records.isEmpty()) {
             return List.of();
         }
@@ -63,7 +65,9 @@ final class QueueRecords {
             batch.append(
                     timestampMs,
                     key(record),
-                    value(record).map(com.google.protobuf.Message::toByteArray).orElse(null),
+                    value(record, featureLevel)
+                            .map(com.google.protobuf.Message::toByteArray)
+                            .orElse(null),
                     List.of());
         }
         batches.add(batch.build());
@@ -91,7 +95,8 @@ final class QueueRecords {
         return key.putInt(partition.partition());
     }
 
-    private static Optional<com.google.protobuf.Message> value(QueueRecord record) {
+    private static Optional<com.google.protobuf.Message> value(
+            QueueRecord record, int featureLevel) {
         if (record instanceof QueueRecord.OfCursor cursor) {
             return cursor.value().map(QueueRecords::stored);
         }
@@ -106,7 +111,10 @@ final class QueueRecords {
                                         .setSettings(QueueRules.toProto(entry.settings()))
                                         .setDead(entry.dead())
                                         .setExpired(entry.expired())
-                                        .setDeadExpired(entry.deadExpired())
+                                        .setDeadExpired(
+                                                featureLevel < FeatureLevel.EXPIRED_LETTERS
+                                                        ? 0
+                                                        : entry.deadExpired())
                                         .build());
     }
 
