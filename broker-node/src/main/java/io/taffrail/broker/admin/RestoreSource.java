@@ -7,7 +7,6 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.tier.bucket.Bucket;
-import io.taffrail.tier.bucket.Loss;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.time.Instant;
 import java.util.List;
@@ -75,9 +74,8 @@ final class RestoreSource {
         }
         if (found.size() > 1) {
             throw StoreAdmission.refusal(
-                    "%s has %d topics '%s', in the tiers %s. Compare them with 'taffrail tier list', and name one with --tier. 'taffrail tier remove' deletes a discarded rehearsal"
+                    "the store has %d topics '%s'. Name one with --tier, or delete a rehearsal with 'taffrail tier remove'. 'taffrail tier list' compares them: %s"
                             .formatted(
-                                    location,
                                     found.size(),
                                     topic,
                                     found.stream()
@@ -95,25 +93,15 @@ final class RestoreSource {
         if (incomplete.isEmpty() || acceptsLoss) {
             return;
         }
-        String others =
-                incomplete.size() == 1
-                        ? ""
-                        : " In all, %d partitions are not whole, and at least %d offsets are lost."
-                                .formatted(incomplete.size(), lostOffsets(incomplete));
+        // The advice comes first, because long messages are shortened.
         throw StoreAdmission.refusal(
-                ("partition %d cannot be restored whole: %s.%s 'taffrail tier verify' shows all such objects."
-                                + " Put them back, or wait until the copy of the store is complete. To restore only the intact records, give --accept-loss")
+                "partition %d%s cannot be restored whole. Put back what 'taffrail tier verify' names, or give --accept-loss to restore the rest: %s"
                         .formatted(
                                 incomplete.get(0).partition(),
-                                incomplete.get(0).loss().orElseThrow().message(),
-                                others));
-    }
-
-    static long lostOffsets(List<StoredTopic.Partition> partitions) {
-        return partitions.stream()
-                .flatMap(each -> each.loss().stream())
-                .mapToLong(Loss::offsets)
-                .sum();
+                                incomplete.size() == 1
+                                        ? ""
+                                        : " and " + (incomplete.size() - 1) + " more",
+                                incomplete.get(0).loss().orElseThrow().message()));
     }
 
     /** Refuses a topic that would come back with fewer records than the store has. */

@@ -67,9 +67,8 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
     static void requireNoRival(TierId tierId, Optional<TierId> rival) {
         if (rival.isPresent()) {
             throw StoreAdmission.refusal(
-                    ("the tier %s was already taken over by %s, and can have only one owner. If that cluster is gone too, restore its tier instead."
-                                    + " If two restores ran at once, repeat one. If that restore has failed, withdraw it with 'taffrail tier remove LOCATION --tier %s'")
-                            .formatted(tierId, rival.get(), rival.get()));
+                    "the tier %s was already taken over by %s. If that cluster is gone too, restore its tier. If its restore has failed, try again, or withdraw it with 'taffrail tier remove'"
+                            .formatted(tierId, rival.get()));
         }
     }
 

@@ -253,9 +253,9 @@ public final class PartitionSurvey {
                 gaps(
                         (manifest.hasName() ? manifest : intact).getLogStartOffset(),
                         Math.max(end, manifest.getEnd().getOffset()));
-        StringBuilder message = new StringBuilder(causes.get(0));
+        StringBuilder message = new StringBuilder();
         if (!lost.isEmpty()) {
-            message.append(". %d offsets are lost: ".formatted(sizeOf(lost)))
+            message.append("%d offsets are lost: ".formatted(sizeOf(lost)))
                     .append(
                             lost.stream()
                                     .limit(NAMED)
@@ -265,8 +265,9 @@ public final class PartitionSurvey {
                                                             + " to "
                                                             + (gap.getEndOffset() - 1))
                                     .collect(Collectors.joining(", ")))
-                    .append(lost.size() > NAMED ? " and others" : "");
+                    .append(lost.size() > NAMED ? " and others; " : "; ");
         }
+        message.append(causes.get(0));
         message.append(
                 nodes.isEmpty()
                         ? ". No record is left"
