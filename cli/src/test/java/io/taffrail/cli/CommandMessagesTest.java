@@ -35,6 +35,7 @@ class CommandMessagesTest {
                     | topic create n --config kafka.preallocate=true | has no effect in Taffrail
                     | topic alter t --config min.compaction.lag.ms=1h | unless cleanup.policy has compact
                     | topic create n --config cleanup.policy=compact --config retention.ms=1h | retention.ms is stored, but
+                    topic alter t --config segment.ms=7d | topic alter t --config remote.storage.enable=true | Unset segment.ms
                     | cluster elect --topic t --partition 0 --unclean | skips [t-0]
                     | log append LOG | appended 2 records, 3 bytes
                     | log append LOG --key-separator : | contain no separator: 2

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
-import io.taffrail.api.HealthKind;
-import java.util.List;
-import io.taffrail.api.v1.HealthProblem;
-import java.util.ArrayList;
 import com.sun.net.httpserver.HttpsExchange;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.SslContext;
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.Reloading;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.api.transport.TrustedProxies;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.broker.http.HttpSecurity;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.server.ApiSecurity;
@@ -27,6 +25,8 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -53,7 +53,8 @@ public final class NodeSecurity implements AutoCloseable {
     private final Authenticator authenticator;
     private final Accounts accounts;
     private final AuditLog audit;
-    private final Gate gate; private final ExpiringCertificates expiring;
+    private final Gate gate;
+    private final ExpiringCertificates expiring;
     private volatile String reloadProblem = "";
 
     /**
@@ -166,20 +167,31 @@ public final class NodeSecurity implements AutoCloseable {
     }
 
     /** Returns what this node knows for the cluster's health. Does not block. */
-public List<HealthProblem> notices() {
-List<HealthProblem> notices = new ArrayList<>();
-int subjects = expiring.count();
-if (subjects > 0) { notices.add(HealthKind.CLIENT_CERTIFICATES_EXPIRING.problem("clients of the node on %s whose certificates expire soon: %d".formatted(host, subjects), "renew them. The node's log names each subject")); }
-if (!reloadProblem.isEmpty()) { notices.add(cannotLoad("its changed TLS files")); }
-if (authenticator.cannotFetchKeys()) { notices.add(cannotLoad("jwt.keys")); }
-return notices;
-}
+    public List<HealthProblem> notices() {
+        List<HealthProblem> notices = new ArrayList<>();
+        int subjects = expiring.count();
+        if (subjects > 0) {
+            notices.add(
+                    HealthKind.CLIENT_CERTIFICATES_EXPIRING.problem(
+                            "clients of the node on %s whose certificates expire soon: %d"
+                                    .formatted(host, subjects),
+                            "renew them. The node's log names each subject"));
+        }
+        if (!reloadProblem.isEmpty()) {
+            notices.add(cannotLoad("its changed TLS files"));
+        }
+        if (authenticator.cannotFetchKeys()) {
+            notices.add(cannotLoad("jwt.keys"));
+        }
+        return notices;
+    }
 
-private HealthProblem cannotLoad(String what) {
-return HealthKind.SECURITY_RELOAD_FAILING.problem("the node on %s cannot load %s".formatted(host, what), "its log has the reason");
-}
+    private HealthProblem cannotLoad(String what) {
+        return HealthKind.SECURITY_RELOAD_FAILING.problem(
+                "the node on %s cannot load %s".formatted(host, what), "its log has the reason");
+    }
 
-public SecurityConfig config() {
+    public SecurityConfig config() {
         return config;
     }
 

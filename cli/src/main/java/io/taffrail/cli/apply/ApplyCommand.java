@@ -129,7 +129,8 @@ public final class ApplyCommand implements Callable<Integer> {
         for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
             Map<String, String> given = new LinkedHashMap<>();
             topic.value().config().forEach((key, value) -> given.put(key, value.value()));
-            TopicWarnings.ofSettings(given, topics.get(topic.value().name()).configs())
+            TopicWarnings.ofSettings(
+                            topic.value().name(), given, topics.get(topic.value().name()).configs())
                     .forEach(text -> warnAt(topic.line(), text));
         }
         for (Wanted.At<Wanted.Queue> queue : wanted.queues()) {

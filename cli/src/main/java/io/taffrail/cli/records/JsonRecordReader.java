@@ -157,7 +157,8 @@ final class JsonRecordReader {
         private final String name;
         private final Optional<MessageType> type;
         private byte[] bytes;
-        private String text; private boolean isOtherJson;
+        private String text;
+        private boolean isOtherJson;
         private String form = "";
 
         Part(String name, Optional<MessageType> type) {
@@ -170,7 +171,10 @@ final class JsonRecordReader {
                 bytes = message(name, type, json);
             } else if (json.hasToken(JsonToken.VALUE_STRING)) {
                 text = json.getText();
-            } else { isOtherJson = true; json.skipChildren(); }
+            } else {
+                isOtherJson = true;
+                json.skipChildren();
+            }
         }
 
         void readForm(JsonParser json) throws IOException {
@@ -179,7 +183,10 @@ final class JsonRecordReader {
         }
 
         byte[] stored(boolean exported) throws InvalidRecordException {
-            if (isOtherJson) { throw needsType(); } if (text == null) {
+            if (isOtherJson) {
+                throw needsType();
+            }
+            if (text == null) {
                 if (!form.isEmpty() && type.isEmpty()) {
                     throw new InvalidRecordException("%1$sForm needs %1$sJson".formatted(name));
                 }

@@ -208,7 +208,7 @@ final class AlterCommand implements Callable<Integer> {
     }
 
     private void show(List<Reply<ConfigEntry>> configs) throws IOException {
-        TopicWarnings.ofSettings(plainConfigs(), Reply.values(configs))
+        TopicWarnings.ofSettings(name, plainConfigs(), Reply.values(configs))
                 .forEach(streams.err()::warn);
         if (output.json()) {
             ProtoJson.print(streams.out(), configs);

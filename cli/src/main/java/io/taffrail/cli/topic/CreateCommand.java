@@ -88,7 +88,7 @@ final class CreateCommand implements Callable<Integer> {
             Reply<TopicDescription> created =
                     TaffrailClient.await(admin.topics().createTopic(topic));
             show(created);
-            TopicWarnings.ofSettings(topic.configs(), created.value().configs())
+            TopicWarnings.ofSettings(name, topic.configs(), created.value().configs())
                     .forEach(streams.err()::warn);
         } catch (TaffrailException e) {
             if (!ifNotExists || !e.is(LogError.TOPIC_EXISTS)) {

@@ -7,7 +7,9 @@ import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.config.InertSettings;
+import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,20 +60,28 @@ public final class TopicWarnings {
     }
 
     /**
-     * Returns the given settings that the topic stores but does not use.
+     * Returns the given settings that the topic stores but does not use, and one that delays its
+     * uploads.
      *
      * @param others the topic's settings, before or after the change
      */
-    public static List<String> ofSettings(Map<String, String> given, List<ConfigEntry> others) {
+    public static List<String> ofSettings(
+            String topic, Map<String, String> given, List<ConfigEntry> others) {
         Map<String, String> all = values(others);
         all.putAll(given);
-        return given.keySet().stream()
-                .flatMap(
-                        key ->
-                                whyUnused(key, all)
-                                        .map(why -> key + " is stored, but has no effect " + why)
-                                        .stream())
-                .toList();
+        Map<String, String> own =
+                values(
+                        others.stream()
+                                .filter(entry -> entry.source() == ConfigEntry.Source.TOPIC)
+                                .toList());
+        own.putAll(given);
+        List<String> warnings = new ArrayList<>();
+        for (String key : given.keySet()) {
+            whyUnused(key, all)
+                    .ifPresent(why -> warnings.add(key + " is stored, but has no effect " + why));
+        }
+        TopicDefaults.lateUploads(topic, own).ifPresent(warnings::add);
+        return warnings;
     }
 
     private static Optional<String> whyUnused(String key, Map<String, String> all) {
