@@ -189,6 +189,7 @@ public final class ApplyCommand implements Callable<Integer> {
                 (change, found) -> streams.err().println(place(change.line()) + found.sentence()));
         confirmGrowth(changes, admin);
         make(changes, changer, forecasts);
+        changer.warnings().forEach(streams.err()::warn);
     }
 
     /** Returns the descriptions of the wanted things that exist, by name. */

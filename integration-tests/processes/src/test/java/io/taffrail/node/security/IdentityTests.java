@@ -156,7 +156,7 @@ public abstract class IdentityTests {
         Deadline.await(
                 "the metric shows it",
                 () ->
-                        Calls.get(node, node.own(), "/metrics")
+                        Calls.get(node, node.administrator(), "/metrics")
                                 .body()
                                 .contains("taffrail_security_reload_failing{source=\"tls\"} 1"));
         assertThat(shownAt(node.process().api(), node.anonymous())).isEqualTo(before);
