@@ -2642,6 +2642,7 @@ type HealthProblem struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Summary       string                 `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
 	Advice        string                 `protobuf:"bytes,2,opt,name=advice,proto3" json:"advice,omitempty"`
+	Kind          string                 `protobuf:"bytes,3,opt,name=kind,proto3" json:"kind,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2686,6 +2687,13 @@ func (x *HealthProblem) GetSummary() string {
 func (x *HealthProblem) GetAdvice() string {
 	if x != nil {
 		return x.Advice
+	}
+	return ""
+}
+
+func (x *HealthProblem) GetKind() string {
+	if x != nil {
+		return x.Kind
 	}
 	return ""
 }
@@ -2962,6 +2970,7 @@ type DescribeQuorumResponse struct {
 	SharedNodeIds        []*SharedNodeId        `protobuf:"bytes,8,rep,name=shared_node_ids,json=sharedNodeIds,proto3" json:"shared_node_ids,omitempty"`
 	SlowDiskBrokerIds    []int32                `protobuf:"varint,9,rep,packed,name=slow_disk_broker_ids,json=slowDiskBrokerIds,proto3" json:"slow_disk_broker_ids,omitempty"`
 	MissingDiskBrokerIds []int32                `protobuf:"varint,10,rep,packed,name=missing_disk_broker_ids,json=missingDiskBrokerIds,proto3" json:"missing_disk_broker_ids,omitempty"`
+	StuckDecommissions   []*HealthProblem       `protobuf:"bytes,11,rep,name=stuck_decommissions,json=stuckDecommissions,proto3" json:"stuck_decommissions,omitempty"`
 	unknownFields        protoimpl.UnknownFields
 	sizeCache            protoimpl.SizeCache
 }
@@ -3062,6 +3071,13 @@ func (x *DescribeQuorumResponse) GetSlowDiskBrokerIds() []int32 {
 func (x *DescribeQuorumResponse) GetMissingDiskBrokerIds() []int32 {
 	if x != nil {
 		return x.MissingDiskBrokerIds
+	}
+	return nil
+}
+
+func (x *DescribeQuorumResponse) GetStuckDecommissions() []*HealthProblem {
+	if x != nil {
+		return x.StuckDecommissions
 	}
 	return nil
 }
@@ -6800,6 +6816,9 @@ type RestoreTopicResponse struct {
 	SourceTierId      string                 `protobuf:"bytes,2,opt,name=source_tier_id,json=sourceTierId,proto3" json:"source_tier_id,omitempty"`
 	MissingPartitions []int32                `protobuf:"varint,3,rep,packed,name=missing_partitions,json=missingPartitions,proto3" json:"missing_partitions,omitempty"`
 	Existed           bool                   `protobuf:"varint,4,opt,name=existed,proto3" json:"existed,omitempty"`
+	Losses            []string               `protobuf:"bytes,5,rep,name=losses,proto3" json:"losses,omitempty"`
+	LostOffsets       int64                  `protobuf:"varint,6,opt,name=lost_offsets,json=lostOffsets,proto3" json:"lost_offsets,omitempty"`
+	SkippedOffsets    int64                  `protobuf:"varint,7,opt,name=skipped_offsets,json=skippedOffsets,proto3" json:"skipped_offsets,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -6860,6 +6879,27 @@ func (x *RestoreTopicResponse) GetExisted() bool {
 		return x.Existed
 	}
 	return false
+}
+
+func (x *RestoreTopicResponse) GetLosses() []string {
+	if x != nil {
+		return x.Losses
+	}
+	return nil
+}
+
+func (x *RestoreTopicResponse) GetLostOffsets() int64 {
+	if x != nil {
+		return x.LostOffsets
+	}
+	return 0
+}
+
+func (x *RestoreTopicResponse) GetSkippedOffsets() int64 {
+	if x != nil {
+		return x.SkippedOffsets
+	}
+	return 0
 }
 
 var File_taffrail_v1_admin_service_proto protoreflect.FileDescriptor
@@ -7050,10 +7090,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\rHealthVerdict\x12\x18\n" +
 	"\ahealthy\x18\x01 \x01(\bR\ahealthy\x126\n" +
 	"\bproblems\x18\x02 \x03(\v2\x1a.taffrail.v1.HealthProblemR\bproblems\x124\n" +
-	"\anotices\x18\x03 \x03(\v2\x1a.taffrail.v1.HealthProblemR\anotices\"A\n" +
+	"\anotices\x18\x03 \x03(\v2\x1a.taffrail.v1.HealthProblemR\anotices\"U\n" +
 	"\rHealthProblem\x12\x18\n" +
 	"\asummary\x18\x01 \x01(\tR\asummary\x12\x16\n" +
-	"\x06advice\x18\x02 \x01(\tR\x06advice\"\xa2\x03\n" +
+	"\x06advice\x18\x02 \x01(\tR\x06advice\x12\x12\n" +
+	"\x04kind\x18\x03 \x01(\tR\x04kind\"\xa2\x03\n" +
 	"\rBrokerSummary\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12!\n" +
 	"\fbroker_epoch\x18\x02 \x01(\x03R\vbrokerEpoch\x12\x18\n" +
@@ -7077,7 +7118,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1breassigning_partition_count\x18\x06 \x01(\x05R\x19reassigningPartitionCount\x120\n" +
 	"\x14faulty_replica_count\x18\a \x01(\x05R\x12faultyReplicaCount\x12@\n" +
 	"\x1ccontradicted_partition_count\x18\b \x01(\x05R\x1acontradictedPartitionCount\"\x17\n" +
-	"\x15DescribeQuorumRequest\"\xd0\x03\n" +
+	"\x15DescribeQuorumRequest\"\x9d\x04\n" +
 	"\x16DescribeQuorumResponse\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x03R\x04term\x12\x1b\n" +
 	"\tleader_id\x18\x02 \x01(\x05R\bleaderId\x12$\n" +
@@ -7089,7 +7130,8 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x0fshared_node_ids\x18\b \x03(\v2\x19.taffrail.v1.SharedNodeIdR\rsharedNodeIds\x12/\n" +
 	"\x14slow_disk_broker_ids\x18\t \x03(\x05R\x11slowDiskBrokerIds\x125\n" +
 	"\x17missing_disk_broker_ids\x18\n" +
-	" \x03(\x05R\x14missingDiskBrokerIdsB\x11\n" +
+	" \x03(\x05R\x14missingDiskBrokerIds\x12K\n" +
+	"\x13stuck_decommissions\x18\v \x03(\v2\x1a.taffrail.v1.HealthProblemR\x12stuckDecommissionsB\x11\n" +
 	"\x0f_snapshot_index\"\xb4\x01\n" +
 	"\fSharedNodeId\x12\x17\n" +
 	"\anode_id\x18\x01 \x01(\x05R\x06nodeId\x12\x1f\n" +
@@ -7390,12 +7432,15 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"acceptLoss\x1a:\n" +
 	"\fConfigsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xba\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9e\x02\n" +
 	"\x14RestoreTopicResponse\x123\n" +
 	"\x05topic\x18\x01 \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\x05topic\x12$\n" +
 	"\x0esource_tier_id\x18\x02 \x01(\tR\fsourceTierId\x12-\n" +
 	"\x12missing_partitions\x18\x03 \x03(\x05R\x11missingPartitions\x12\x18\n" +
-	"\aexisted\x18\x04 \x01(\bR\aexisted*|\n" +
+	"\aexisted\x18\x04 \x01(\bR\aexisted\x12\x16\n" +
+	"\x06losses\x18\x05 \x03(\tR\x06losses\x12!\n" +
+	"\flost_offsets\x18\x06 \x01(\x03R\vlostOffsets\x12'\n" +
+	"\x0fskipped_offsets\x18\a \x01(\x03R\x0eskippedOffsets*|\n" +
 	"\fConfigSource\x12\x1d\n" +
 	"\x19CONFIG_SOURCE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CONFIG_SOURCE_TOPIC\x10\x01\x12\x19\n" +
@@ -7661,136 +7706,137 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	2,   // 33: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
 	46,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
 	45,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	108, // 36: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 37: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	108, // 38: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	49,  // 39: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	41,  // 40: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	51,  // 41: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	52,  // 42: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	112, // 43: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	111, // 44: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	50,  // 45: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 46: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 47: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 48: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	111, // 49: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	55,  // 50: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	41,  // 51: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	18,  // 52: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	18,  // 53: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	56,  // 54: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	57,  // 55: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	24,  // 56: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	59,  // 57: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	32,  // 58: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	12,  // 59: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	60,  // 60: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	62,  // 61: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	32,  // 62: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	68,  // 63: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	110, // 64: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	59,  // 65: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	65,  // 66: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
-	68,  // 67: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	32,  // 68: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 69: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	32,  // 70: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	71,  // 71: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	32,  // 72: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	110, // 73: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	74,  // 74: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	32,  // 75: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 76: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	75,  // 77: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	110, // 78: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	41,  // 79: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 80: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	41,  // 81: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 82: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	83,  // 83: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	46,  // 84: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	83,  // 85: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	46,  // 86: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	92,  // 87: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 88: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 89: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	92,  // 90: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	92,  // 91: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	91,  // 92: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	91,  // 93: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	93,  // 94: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	91,  // 95: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	93,  // 96: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	9,   // 97: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 98: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	91,  // 99: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	91,  // 100: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	93,  // 101: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	108, // 102: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
-	107, // 103: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	22,  // 104: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	11,  // 105: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	14,  // 106: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	103, // 107: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
-	16,  // 108: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	20,  // 109: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	28,  // 110: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	30,  // 111: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	33,  // 112: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	37,  // 113: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	43,  // 114: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	47,  // 115: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	53,  // 116: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	58,  // 117: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	63,  // 118: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	66,  // 119: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	69,  // 120: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	72,  // 121: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	76,  // 122: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	78,  // 123: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	80,  // 124: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	82,  // 125: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	85,  // 126: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	87,  // 127: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	89,  // 128: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	94,  // 129: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	96,  // 130: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	98,  // 131: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	100, // 132: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	13,  // 133: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	15,  // 134: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	104, // 135: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
-	17,  // 136: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	21,  // 137: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	29,  // 138: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	31,  // 139: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	35,  // 140: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	38,  // 141: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	44,  // 142: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	48,  // 143: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	54,  // 144: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	61,  // 145: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	64,  // 146: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	67,  // 147: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	70,  // 148: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	73,  // 149: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	77,  // 150: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	79,  // 151: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	81,  // 152: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	84,  // 153: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	86,  // 154: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	88,  // 155: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	90,  // 156: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	95,  // 157: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	97,  // 158: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	99,  // 159: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	101, // 160: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	133, // [133:161] is the sub-list for method output_type
-	105, // [105:133] is the sub-list for method input_type
-	105, // [105:105] is the sub-list for extension type_name
-	105, // [105:105] is the sub-list for extension extendee
-	0,   // [0:105] is the sub-list for field type_name
+	40,  // 36: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
+	108, // 37: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 38: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	108, // 39: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	49,  // 40: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	41,  // 41: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	51,  // 42: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	52,  // 43: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	112, // 44: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	111, // 45: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	50,  // 46: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 47: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 48: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 49: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	111, // 50: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	55,  // 51: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	41,  // 52: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	18,  // 53: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	18,  // 54: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	56,  // 55: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	57,  // 56: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	24,  // 57: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	59,  // 58: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	32,  // 59: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	12,  // 60: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	60,  // 61: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	62,  // 62: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	32,  // 63: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	68,  // 64: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	110, // 65: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	59,  // 66: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	65,  // 67: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
+	68,  // 68: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	32,  // 69: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 70: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	32,  // 71: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	71,  // 72: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	32,  // 73: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	110, // 74: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	74,  // 75: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	32,  // 76: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 77: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	75,  // 78: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	110, // 79: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	41,  // 80: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 81: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	41,  // 82: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	32,  // 83: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	83,  // 84: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	46,  // 85: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	83,  // 86: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	46,  // 87: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	92,  // 88: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 89: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 90: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	92,  // 91: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	92,  // 92: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	91,  // 93: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	91,  // 94: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	93,  // 95: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	91,  // 96: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	93,  // 97: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	9,   // 98: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 99: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	91,  // 100: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	91,  // 101: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	93,  // 102: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	108, // 103: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	107, // 104: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	22,  // 105: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	11,  // 106: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	14,  // 107: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	103, // 108: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	16,  // 109: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	20,  // 110: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	28,  // 111: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	30,  // 112: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	33,  // 113: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	37,  // 114: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	43,  // 115: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	47,  // 116: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	53,  // 117: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	58,  // 118: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	63,  // 119: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	66,  // 120: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	69,  // 121: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	72,  // 122: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	76,  // 123: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	78,  // 124: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	80,  // 125: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	82,  // 126: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	85,  // 127: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	87,  // 128: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	89,  // 129: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	94,  // 130: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	96,  // 131: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	98,  // 132: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	100, // 133: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	13,  // 134: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	15,  // 135: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	104, // 136: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	17,  // 137: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	21,  // 138: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	29,  // 139: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	31,  // 140: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	35,  // 141: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	38,  // 142: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	44,  // 143: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	48,  // 144: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	54,  // 145: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	61,  // 146: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	64,  // 147: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	67,  // 148: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	70,  // 149: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	73,  // 150: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	77,  // 151: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	79,  // 152: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	81,  // 153: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	84,  // 154: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	86,  // 155: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	88,  // 156: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	90,  // 157: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	95,  // 158: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	97,  // 159: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	99,  // 160: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	101, // 161: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	134, // [134:162] is the sub-list for method output_type
+	106, // [106:134] is the sub-list for method input_type
+	106, // [106:106] is the sub-list for extension type_name
+	106, // [106:106] is the sub-list for extension extendee
+	0,   // [0:106] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }

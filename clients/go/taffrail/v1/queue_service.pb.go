@@ -771,6 +771,7 @@ type PutQueueResponse struct {
 	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	Settings      *QueueSettings         `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
 	Previous      *QueueSettings         `protobuf:"bytes,3,opt,name=previous,proto3" json:"previous,omitempty"`
+	Warning       *string                `protobuf:"bytes,4,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -824,6 +825,13 @@ func (x *PutQueueResponse) GetPrevious() *QueueSettings {
 		return x.Previous
 	}
 	return nil
+}
+
+func (x *PutQueueResponse) GetWarning() string {
+	if x != nil && x.Warning != nil {
+		return *x.Warning
+	}
+	return ""
 }
 
 type ListQueuesRequest struct {
@@ -931,22 +939,24 @@ func (x *ListQueuesResponse) GetNextPageToken() string {
 }
 
 type QueueDescription struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	Queue           string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
-	Settings        *QueueSettings         `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
-	WorkerCount     int32                  `protobuf:"varint,3,opt,name=worker_count,json=workerCount,proto3" json:"worker_count,omitempty"`
-	UnreadCount     *int64                 `protobuf:"varint,4,opt,name=unread_count,json=unreadCount,proto3,oneof" json:"unread_count,omitempty"`
-	WaitingCount    int32                  `protobuf:"varint,5,opt,name=waiting_count,json=waitingCount,proto3" json:"waiting_count,omitempty"`
-	DelayedCount    int32                  `protobuf:"varint,6,opt,name=delayed_count,json=delayedCount,proto3" json:"delayed_count,omitempty"`
-	HeldCount       int32                  `protobuf:"varint,7,opt,name=held_count,json=heldCount,proto3" json:"held_count,omitempty"`
-	DyingCount      int32                  `protobuf:"varint,8,opt,name=dying_count,json=dyingCount,proto3" json:"dying_count,omitempty"`
-	DeadLetterCount *int64                 `protobuf:"varint,9,opt,name=dead_letter_count,json=deadLetterCount,proto3,oneof" json:"dead_letter_count,omitempty"`
-	DeadTotal       int64                  `protobuf:"varint,10,opt,name=dead_total,json=deadTotal,proto3" json:"dead_total,omitempty"`
-	ExpiredTotal    int64                  `protobuf:"varint,11,opt,name=expired_total,json=expiredTotal,proto3" json:"expired_total,omitempty"`
-	OldestAgeMs     *int64                 `protobuf:"varint,12,opt,name=oldest_age_ms,json=oldestAgeMs,proto3,oneof" json:"oldest_age_ms,omitempty"`
-	Problem         string                 `protobuf:"bytes,13,opt,name=problem,proto3" json:"problem,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state                   protoimpl.MessageState `protogen:"open.v1"`
+	Queue                   string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Settings                *QueueSettings         `protobuf:"bytes,2,opt,name=settings,proto3" json:"settings,omitempty"`
+	WorkerCount             int32                  `protobuf:"varint,3,opt,name=worker_count,json=workerCount,proto3" json:"worker_count,omitempty"`
+	UnreadCount             *int64                 `protobuf:"varint,4,opt,name=unread_count,json=unreadCount,proto3,oneof" json:"unread_count,omitempty"`
+	WaitingCount            int32                  `protobuf:"varint,5,opt,name=waiting_count,json=waitingCount,proto3" json:"waiting_count,omitempty"`
+	DelayedCount            int32                  `protobuf:"varint,6,opt,name=delayed_count,json=delayedCount,proto3" json:"delayed_count,omitempty"`
+	HeldCount               int32                  `protobuf:"varint,7,opt,name=held_count,json=heldCount,proto3" json:"held_count,omitempty"`
+	DyingCount              int32                  `protobuf:"varint,8,opt,name=dying_count,json=dyingCount,proto3" json:"dying_count,omitempty"`
+	DeadLetterCount         *int64                 `protobuf:"varint,9,opt,name=dead_letter_count,json=deadLetterCount,proto3,oneof" json:"dead_letter_count,omitempty"`
+	DeadTotal               int64                  `protobuf:"varint,10,opt,name=dead_total,json=deadTotal,proto3" json:"dead_total,omitempty"`
+	ExpiredTotal            int64                  `protobuf:"varint,11,opt,name=expired_total,json=expiredTotal,proto3" json:"expired_total,omitempty"`
+	OldestAgeMs             *int64                 `protobuf:"varint,12,opt,name=oldest_age_ms,json=oldestAgeMs,proto3,oneof" json:"oldest_age_ms,omitempty"`
+	Problem                 string                 `protobuf:"bytes,13,opt,name=problem,proto3" json:"problem,omitempty"`
+	DeadLettersExpiredTotal int64                  `protobuf:"varint,14,opt,name=dead_letters_expired_total,json=deadLettersExpiredTotal,proto3" json:"dead_letters_expired_total,omitempty"`
+	OldestDueAgeMs          *int64                 `protobuf:"varint,15,opt,name=oldest_due_age_ms,json=oldestDueAgeMs,proto3,oneof" json:"oldest_due_age_ms,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *QueueDescription) Reset() {
@@ -1068,6 +1078,20 @@ func (x *QueueDescription) GetProblem() string {
 		return x.Problem
 	}
 	return ""
+}
+
+func (x *QueueDescription) GetDeadLettersExpiredTotal() int64 {
+	if x != nil {
+		return x.DeadLettersExpiredTotal
+	}
+	return 0
+}
+
+func (x *QueueDescription) GetOldestDueAgeMs() int64 {
+	if x != nil && x.OldestDueAgeMs != nil {
+		return *x.OldestDueAgeMs
+	}
+	return 0
 }
 
 type DescribeQueueRequest struct {
@@ -1464,6 +1488,7 @@ type QueueReset struct {
 	PreviousOffset int64                  `protobuf:"varint,2,opt,name=previous_offset,json=previousOffset,proto3" json:"previous_offset,omitempty"`
 	Offset         int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	DroppedCount   int32                  `protobuf:"varint,4,opt,name=dropped_count,json=droppedCount,proto3" json:"dropped_count,omitempty"`
+	SkippedCount   *int64                 `protobuf:"varint,5,opt,name=skipped_count,json=skippedCount,proto3,oneof" json:"skipped_count,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1522,6 +1547,13 @@ func (x *QueueReset) GetOffset() int64 {
 func (x *QueueReset) GetDroppedCount() int32 {
 	if x != nil {
 		return x.DroppedCount
+	}
+	return 0
+}
+
+func (x *QueueReset) GetSkippedCount() int64 {
+	if x != nil && x.SkippedCount != nil {
+		return *x.SkippedCount
 	}
 	return 0
 }
@@ -1674,18 +1706,21 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bsettings\x120\n" +
 	"\x05start\x18\x03 \x01(\v2\x1a.taffrail.v1.StartPositionR\x05start\x12(\n" +
 	"\x04mode\x18\x04 \x01(\x0e2\x14.taffrail.v1.PutModeR\x04mode\x12#\n" +
-	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\x98\x01\n" +
+	"\rvalidate_only\x18\x05 \x01(\bR\fvalidateOnly\"\xc3\x01\n" +
 	"\x10PutQueueResponse\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bsettings\x126\n" +
-	"\bprevious\x18\x03 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bprevious\"O\n" +
+	"\bprevious\x18\x03 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bprevious\x12\x1d\n" +
+	"\awarning\x18\x04 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
+	"\n" +
+	"\b_warning\"O\n" +
 	"\x11ListQueuesRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"s\n" +
 	"\x12ListQueuesResponse\x125\n" +
 	"\x06queues\x18\x01 \x03(\v2\x1d.taffrail.v1.QueueDescriptionR\x06queues\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa6\x04\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa9\x05\n" +
 	"\x10QueueDescription\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bsettings\x12!\n" +
@@ -1703,10 +1738,13 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	" \x01(\x03R\tdeadTotal\x12#\n" +
 	"\rexpired_total\x18\v \x01(\x03R\fexpiredTotal\x12'\n" +
 	"\roldest_age_ms\x18\f \x01(\x03H\x02R\voldestAgeMs\x88\x01\x01\x12\x18\n" +
-	"\aproblem\x18\r \x01(\tR\aproblemB\x0f\n" +
+	"\aproblem\x18\r \x01(\tR\aproblem\x12;\n" +
+	"\x1adead_letters_expired_total\x18\x0e \x01(\x03R\x17deadLettersExpiredTotal\x12.\n" +
+	"\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01B\x0f\n" +
 	"\r_unread_countB\x14\n" +
 	"\x12_dead_letter_countB\x10\n" +
-	"\x0e_oldest_age_ms\",\n" +
+	"\x0e_oldest_age_msB\x14\n" +
+	"\x12_oldest_due_age_ms\",\n" +
 	"\x14DescribeQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\"\x89\x01\n" +
 	"\x15DescribeQueueResponse\x123\n" +
@@ -1739,13 +1777,15 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x12ResetQueueResponse\x127\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x17.taffrail.v1.QueueResetR\n" +
-	"partitions\"\x90\x01\n" +
+	"partitions\"\xcc\x01\n" +
 	"\n" +
 	"QueueReset\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12'\n" +
 	"\x0fprevious_offset\x18\x02 \x01(\x03R\x0epreviousOffset\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12#\n" +
-	"\rdropped_count\x18\x04 \x01(\x05R\fdroppedCount\"O\n" +
+	"\rdropped_count\x18\x04 \x01(\x05R\fdroppedCount\x12(\n" +
+	"\rskipped_count\x18\x05 \x01(\x03H\x00R\fskippedCount\x88\x01\x01B\x10\n" +
+	"\x0e_skipped_count\"O\n" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
@@ -1857,8 +1897,10 @@ func file_taffrail_v1_queue_service_proto_init() {
 	}
 	file_taffrail_v1_log_service_proto_init()
 	file_taffrail_v1_queue_service_proto_msgTypes[5].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[10].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[13].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[16].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[21].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

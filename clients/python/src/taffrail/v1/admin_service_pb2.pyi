@@ -525,12 +525,14 @@ class HealthVerdict(_message.Message):
     def __init__(self, healthy: bool = ..., problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ..., notices: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
 
 class HealthProblem(_message.Message):
-    __slots__ = ("summary", "advice")
+    __slots__ = ("summary", "advice", "kind")
     SUMMARY_FIELD_NUMBER: _ClassVar[int]
     ADVICE_FIELD_NUMBER: _ClassVar[int]
+    KIND_FIELD_NUMBER: _ClassVar[int]
     summary: str
     advice: str
-    def __init__(self, summary: _Optional[str] = ..., advice: _Optional[str] = ...) -> None: ...
+    kind: str
+    def __init__(self, summary: _Optional[str] = ..., advice: _Optional[str] = ..., kind: _Optional[str] = ...) -> None: ...
 
 class BrokerSummary(_message.Message):
     __slots__ = ("broker_id", "broker_epoch", "address", "rack", "state", "read_only", "decommissioning", "out_of_sync_replica_count", "safe_to_remove", "removal_obstacle", "disk_problem")
@@ -583,7 +585,7 @@ class DescribeQuorumRequest(_message.Message):
     def __init__(self) -> None: ...
 
 class DescribeQuorumResponse(_message.Message):
-    __slots__ = ("term", "leader_id", "last_log_index", "commit_index", "applied_index", "snapshot_index", "peers", "shared_node_ids", "slow_disk_broker_ids", "missing_disk_broker_ids")
+    __slots__ = ("term", "leader_id", "last_log_index", "commit_index", "applied_index", "snapshot_index", "peers", "shared_node_ids", "slow_disk_broker_ids", "missing_disk_broker_ids", "stuck_decommissions")
     TERM_FIELD_NUMBER: _ClassVar[int]
     LEADER_ID_FIELD_NUMBER: _ClassVar[int]
     LAST_LOG_INDEX_FIELD_NUMBER: _ClassVar[int]
@@ -594,6 +596,7 @@ class DescribeQuorumResponse(_message.Message):
     SHARED_NODE_IDS_FIELD_NUMBER: _ClassVar[int]
     SLOW_DISK_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
     MISSING_DISK_BROKER_IDS_FIELD_NUMBER: _ClassVar[int]
+    STUCK_DECOMMISSIONS_FIELD_NUMBER: _ClassVar[int]
     term: int
     leader_id: int
     last_log_index: int
@@ -604,7 +607,8 @@ class DescribeQuorumResponse(_message.Message):
     shared_node_ids: _containers.RepeatedCompositeFieldContainer[SharedNodeId]
     slow_disk_broker_ids: _containers.RepeatedScalarFieldContainer[int]
     missing_disk_broker_ids: _containers.RepeatedScalarFieldContainer[int]
-    def __init__(self, term: _Optional[int] = ..., leader_id: _Optional[int] = ..., last_log_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., peers: _Optional[_Iterable[_Union[QuorumPeer, _Mapping]]] = ..., shared_node_ids: _Optional[_Iterable[_Union[SharedNodeId, _Mapping]]] = ..., slow_disk_broker_ids: _Optional[_Iterable[int]] = ..., missing_disk_broker_ids: _Optional[_Iterable[int]] = ...) -> None: ...
+    stuck_decommissions: _containers.RepeatedCompositeFieldContainer[HealthProblem]
+    def __init__(self, term: _Optional[int] = ..., leader_id: _Optional[int] = ..., last_log_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., peers: _Optional[_Iterable[_Union[QuorumPeer, _Mapping]]] = ..., shared_node_ids: _Optional[_Iterable[_Union[SharedNodeId, _Mapping]]] = ..., slow_disk_broker_ids: _Optional[_Iterable[int]] = ..., missing_disk_broker_ids: _Optional[_Iterable[int]] = ..., stuck_decommissions: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
 
 class SharedNodeId(_message.Message):
     __slots__ = ("node_id", "api_address", "other_api_address", "since_noticed")
@@ -1228,13 +1232,19 @@ class RestoreTopicRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., tier_id: _Optional[str] = ..., take_over: bool = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., validate_only: bool = ..., accept_loss: bool = ...) -> None: ...
 
 class RestoreTopicResponse(_message.Message):
-    __slots__ = ("topic", "source_tier_id", "missing_partitions", "existed")
+    __slots__ = ("topic", "source_tier_id", "missing_partitions", "existed", "losses", "lost_offsets", "skipped_offsets")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     SOURCE_TIER_ID_FIELD_NUMBER: _ClassVar[int]
     MISSING_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     EXISTED_FIELD_NUMBER: _ClassVar[int]
+    LOSSES_FIELD_NUMBER: _ClassVar[int]
+    LOST_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     topic: TopicDescription
     source_tier_id: str
     missing_partitions: _containers.RepeatedScalarFieldContainer[int]
     existed: bool
-    def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ...) -> None: ...
+    losses: _containers.RepeatedScalarFieldContainer[str]
+    lost_offsets: int
+    skipped_offsets: int
+    def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ..., losses: _Optional[_Iterable[str]] = ..., lost_offsets: _Optional[int] = ..., skipped_offsets: _Optional[int] = ...) -> None: ...

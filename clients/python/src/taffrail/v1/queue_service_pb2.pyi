@@ -142,14 +142,16 @@ class PutQueueRequest(_message.Message):
     def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., start: _Optional[_Union[_log_service_pb2.StartPosition, _Mapping]] = ..., mode: _Optional[_Union[PutMode, str]] = ..., validate_only: bool = ...) -> None: ...
 
 class PutQueueResponse(_message.Message):
-    __slots__ = ("queue", "settings", "previous")
+    __slots__ = ("queue", "settings", "previous", "warning")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     PREVIOUS_FIELD_NUMBER: _ClassVar[int]
+    WARNING_FIELD_NUMBER: _ClassVar[int]
     queue: str
     settings: QueueSettings
     previous: QueueSettings
-    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., previous: _Optional[_Union[QueueSettings, _Mapping]] = ...) -> None: ...
+    warning: str
+    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., previous: _Optional[_Union[QueueSettings, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
 
 class ListQueuesRequest(_message.Message):
     __slots__ = ("page_size", "page_token")
@@ -168,7 +170,7 @@ class ListQueuesResponse(_message.Message):
     def __init__(self, queues: _Optional[_Iterable[_Union[QueueDescription, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class QueueDescription(_message.Message):
-    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem")
+    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem", "dead_letters_expired_total", "oldest_due_age_ms")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     WORKER_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -182,6 +184,8 @@ class QueueDescription(_message.Message):
     EXPIRED_TOTAL_FIELD_NUMBER: _ClassVar[int]
     OLDEST_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
+    DEAD_LETTERS_EXPIRED_TOTAL_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_DUE_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     queue: str
     settings: QueueSettings
     worker_count: int
@@ -195,7 +199,9 @@ class QueueDescription(_message.Message):
     expired_total: int
     oldest_age_ms: int
     problem: str
-    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ...) -> None: ...
+    dead_letters_expired_total: int
+    oldest_due_age_ms: int
+    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ..., dead_letters_expired_total: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ...) -> None: ...
 
 class DescribeQueueRequest(_message.Message):
     __slots__ = ("queue",)
@@ -260,16 +266,18 @@ class ResetQueueResponse(_message.Message):
     def __init__(self, partitions: _Optional[_Iterable[_Union[QueueReset, _Mapping]]] = ...) -> None: ...
 
 class QueueReset(_message.Message):
-    __slots__ = ("partition", "previous_offset", "offset", "dropped_count")
+    __slots__ = ("partition", "previous_offset", "offset", "dropped_count", "skipped_count")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PREVIOUS_OFFSET_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     DROPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
     partition: int
     previous_offset: int
     offset: int
     dropped_count: int
-    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ...) -> None: ...
+    skipped_count: int
+    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ..., skipped_count: _Optional[int] = ...) -> None: ...
 
 class DeleteQueueRequest(_message.Message):
     __slots__ = ("queue", "validate_only")
