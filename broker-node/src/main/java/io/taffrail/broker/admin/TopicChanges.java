@@ -58,7 +58,11 @@ final class TopicChanges {
         this.descriptions = descriptions;
     }
 
-    CompletableFuture<CreateTopicResponse> create(CreateTopicRequest request) {
+    CompletableFuture<CreateTopicResponse> create(CreateTopicRequest given) {
+        CreateTopicRequest request =
+                given.toBuilder()
+                        .putAllConfigs(SettingUnits.converted(given.getConfigsMap()))
+                        .build();
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
         return administerWithStore(
@@ -92,7 +96,11 @@ final class TopicChanges {
                                         .build());
     }
 
-    CompletableFuture<AlterTopicConfigResponse> alterConfig(AlterTopicConfigRequest request) {
+    CompletableFuture<AlterTopicConfigResponse> alterConfig(AlterTopicConfigRequest given) {
+        AlterTopicConfigRequest request =
+                given.toBuilder()
+                        .putAllConfigs(SettingUnits.converted(given.getConfigsMap()))
+                        .build();
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
         boolean isTiered =
