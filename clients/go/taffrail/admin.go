@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"context"
+	"errors"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
@@ -19,7 +20,7 @@ type NewTopic struct {
 	Name       string
 	Partitions int32
 	Replicas   int32
-	Config     map[string]string
+	Config     map[string]string // such as "retention.ms": "7d"
 }
 
 // CreateTopic creates a topic. It fails with TOPIC_EXISTS if the name is taken, unless an earlier
@@ -66,9 +67,28 @@ func (c *Client) DescribeTopic(ctx context.Context, topic string) (*pb.TopicDesc
 
 // CreateQueue creates a work queue, and its dead topic. It succeeds if the queue exists with the same settings.
 func (c *Client) CreateQueue(ctx context.Context, queue string, settings *pb.QueueSettings, start Start) error {
+	c.connection.doubts.ofStart(start)
 	request := &pb.PutQueueRequest{Queue: queue, Settings: settings, Start: start.proto(), Mode: pb.PutMode_PUT_MODE_CREATE}
 	_, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.PutQueue, request)
 	return err
+}
+
+// EnsureQueue is like [Client.CreateQueue], but also succeeds, with a warning, if the queue has other
+// settings. They stay as they are. Another topic, dead topic or order is still an error.
+func (c *Client) EnsureQueue(ctx context.Context, queue string, settings *pb.QueueSettings, start Start) error {
+	err := c.CreateQueue(ctx, queue, settings, start)
+	if Reason(err) != "INVALID_CONFIG" {
+		return err
+	}
+	// This passes if the queue exists, and differs only in what an operator can alter.
+	trial := &pb.PutQueueRequest{Queue: queue, Settings: settings, Mode: pb.PutMode_PUT_MODE_ALTER, ValidateOnly: true}
+	_, refusal := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.PutQueue, trial)
+	if refusal == nil {
+		c.logger.Warn("taffrail: the queue stays as it is", "queue", queue, "difference", err)
+	} else if failure, ok := errors.AsType[*Error](refusal); ok && failure.Code == codes.NotFound {
+		return err
+	}
+	return refusal
 }
 
 // DescribeQueue returns the settings and figures of a work queue.
@@ -102,6 +122,7 @@ func (c *Client) DescribeGroup(ctx context.Context, group string) (*pb.DescribeG
 // continue at the new positions.
 func (c *Client) ResetGroup(ctx context.Context, group, topic string, to Start) error {
 	c.endStopped(ctx, group)
+	c.connection.doubts.ofStart(to)
 	request := &pb.ResetGroupOffsetsRequest{GroupId: group, Topic: topic, Target: &pb.ResetGroupOffsetsRequest_To{To: to.proto()}}
 	response, err := invoke(ctx, c.connection, true, pb.NewGroupServiceClient, pb.GroupServiceClient.ResetGroupOffsets, request)
 	for _, result := range response.GetResults() {

@@ -76,6 +76,9 @@ func (p *producer) storeLetter(ctx context.Context, topic string, letter Record)
 }
 
 func (p *producer) submit(ctx context.Context, s *submission, records []Record) error {
+	for i := range records {
+		p.connection.doubts.ofRecord(s.topic, &records[i])
+	}
 	if p.tracer == nil {
 		return p.admit(ctx, s, records)
 	}

@@ -49,6 +49,8 @@ func Connect(ctx context.Context, bootstrap string, options ...Option) (*Client,
 	if err != nil {
 		return nil, fmt.Errorf("taffrail: %w", err)
 	}
+	c.doubts.ofSettings(&s)
+	c.doubts.ofVariables(os.Environ(), c.hasCredentials(), s.rack != "")
 	if !s.lazy {
 		if err := c.greet(ctx, s.connectTimeout); err != nil {
 			if c.close(); err.Reason == "UNAVAILABLE" {
@@ -94,6 +96,8 @@ func (c *Client) append(ctx context.Context, topic string, partition int32, offs
 	for i := range records {
 		if r := &records[i]; r.Pinned && r.Partition != partition {
 			return Stored{}, fmt.Errorf("taffrail: a record names partition %d, but is appended to %d", r.Partition, partition)
+		} else if r.Partition != partition && r.checkPartition() != nil {
+			c.connection.doubts.warn("Record.Partition", "is %d, but the record goes to %d, which the call names", r.Partition, partition)
 		}
 	}
 	whole := submission{topic: topic, ownBatch: true, pinned: true, partition: partition, expected: offset}

@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"context"
+	"crypto/tls"
 	"log/slog"
 	"math/rand/v2"
 	"strings"
@@ -42,6 +43,8 @@ type connection struct {
 	tokenCalls chan struct{} // a semaphore
 	tokenLog   tally
 	logger     *slog.Logger
+	doubts     *doubts
+	identity   atomic.Pointer[tls.Certificate] // of the latest channel
 	clientID   string
 	rack       string
 	clusterID  atomic.Pointer[string] // set once, by hello
@@ -70,7 +73,7 @@ func newConnection(addresses []string, files Credentials, s settings) (*connecti
 	}
 	c := &connection{
 		addresses: addresses, files: files, secrets: s.secrets, tokenCalls: make(chan struct{}, maxTokenCalls),
-		timeout: s.requestTimeout, logger: s.logger, clientID: s.clientID, rack: s.rack,
+		timeout: s.requestTimeout, logger: s.logger, clientID: s.clientID, rack: s.rack, doubts: &doubts{logger: s.logger},
 	}
 	if _, err := c.security(); err != nil {
 		return nil, err
@@ -153,6 +156,7 @@ func (c *connection) retry(ctx context.Context, timeout time.Duration, changes b
 
 func repeat(ctx context.Context, timeout time.Duration, changes bool, once func(context.Context) *Error) *Error {
 	deadline := time.Now().Add(timeout)
+	var earlier *Error
 	for failures := 0; ; {
 		limited, cancel := context.WithTimeout(ctx, min(attemptTimeout, time.Until(deadline)))
 		err := once(limited)
@@ -161,12 +165,16 @@ func repeat(ctx context.Context, timeout time.Duration, changes bool, once func(
 			return nil
 		}
 		if ctx.Err() != nil {
-			return fromContext(ctx, changes)
+			ended := fromContext(ctx, changes)
+			if earlier != nil {
+				ended.Message += "; the last failure was: " + earlier.Message
+			}
+			return ended
 		}
 		if err = err.ofSingleRequest(); !err.isPassing() {
 			return err.withOutcome(changes && failures > 0)
 		}
-		failures++
+		failures, earlier = failures+1, err
 		delay := err.backoff(failures)
 		if time.Until(deadline) < delay+100*time.Millisecond {
 			return err.withOutcome(changes)
@@ -230,6 +238,11 @@ func (c *connection) callOn(ctx context.Context, channel *grpc.ClientConn, call 
 		failure.Message = addressOf(channel) + ": " + failure.Message
 		if strings.Contains(failure.Message, "RST_STREAM") {
 			failure.Message += "; a proxy may limit the size or the duration of calls"
+		}
+	}
+	if failure.Reason == "UNAVAILABLE" || failure.Code == codes.Unauthenticated {
+		if problem := c.checkCertificate(time.Now()); problem != "" {
+			failure.Message = problem + "; " + failure.Message
 		}
 	}
 	return failure

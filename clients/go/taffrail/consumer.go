@@ -57,7 +57,7 @@ type Consumer struct {
 // NewConsumer returns a member of a group, which joins when its loop starts. The loop also reports
 // invalid arguments.
 func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerOption) *Consumer {
-	s := newMemberSettings(&pb.Membership{GroupId: group, Topics: slices.Clone(topics), ClientId: c.connection.clientID}, options)
+	s := newMemberSettings(&pb.Membership{GroupId: group, Topics: slices.Clone(topics), ClientId: c.connection.clientID}, options, c.connection.doubts)
 	sub := newSubscription(c.connection, c.producer.newOutputs(), c.logger.With("group", group), &pb.ConsumeOpen{Membership: s.membership}, !s.manual)
 	sub.inbox.listens = s.listener.revoked != nil
 	return &Consumer{client: c, subscription: sub, settings: s, group: group}
@@ -66,6 +66,9 @@ func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerO
 // Consume runs a new member of a group; see [Consumer.Run].
 func (c *Client) Consume(ctx context.Context, topic, group string, handle Handler, options ...ConsumerOption) error {
 	consumer := c.NewConsumer([]string{topic}, group, options...)
+	if consumer.settings.manual {
+		c.connection.doubts.warn("ManualCommit", "in Client.Consume commits nothing; to call Commit, use NewConsumer")
+	}
 	consumer.closed = true // it must not stay for a commit, because the caller cannot make one
 	return consumer.Run(ctx, handle)
 }
@@ -76,6 +79,7 @@ func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, ha
 	if !isName(topic) {
 		return errTopicName()
 	}
+	c.connection.doubts.ofReading(options)
 	terms := &pb.ConsumeOpen{Reader: &pb.TopicReader{
 		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: slices.Clone(options.Partitions),
 	}}

@@ -15,6 +15,11 @@ import (
 	pb "taffrail.io/api/taffrail/v1"
 )
 
+const (
+	defaultBatchBytes     = 64 << 10
+	defaultConnectTimeout = 10 * time.Second
+)
+
 // Compression is the codec of the batches that a client sends.
 type Compression int32
 
@@ -61,6 +66,8 @@ type settings struct {
 	requestTimeout  time.Duration
 	connectTimeout  time.Duration
 	logger          *slog.Logger
+
+	credentialsRepeat bool
 }
 
 // An Option changes a setting of [Connect].
@@ -70,7 +77,12 @@ type Option func(*settings)
 func WithProfile(name string) Option { return func(s *settings) { s.profile = name } }
 
 // WithCredentials connects to a secured cluster.
-func WithCredentials(files Credentials) Option { return func(s *settings) { s.credentials = files } }
+func WithCredentials(files Credentials) Option {
+	return func(s *settings) {
+		s.credentialsRepeat = s.credentialsRepeat || (s.credentials != Credentials{} && s.credentials != files)
+		s.credentials = files
+	}
+}
 
 // WithCompression compresses batches. Default: [NoCompression].
 func WithCompression(codec Compression) Option { return func(s *settings) { s.compression = codec } }
@@ -110,12 +122,12 @@ func newSettings(options []Option) (settings, error) {
 	s := settings{
 		clientID:        "taffrail-go",
 		compression:     NoCompression,
-		batchBytes:      64 << 10,
+		batchBytes:      defaultBatchBytes,
 		bufferBytes:     32 << 20,
 		linger:          5 * time.Millisecond,
 		deliveryTimeout: 2 * time.Minute,
 		requestTimeout:  30 * time.Second,
-		connectTimeout:  10 * time.Second,
+		connectTimeout:  defaultConnectTimeout,
 	}
 	for _, option := range options {
 		if s.require(option != nil, "an option must not be nil"); option != nil {
@@ -125,12 +137,14 @@ func newSettings(options []Option) (settings, error) {
 	s.logger = cmp.Or(s.logger, slog.Default())
 	s.require(isName(s.clientID), "WithClientID needs a text in UTF-8")
 	if _, known := codecs[s.compression]; !known && s.compression != NoCompression {
-		return s, fmt.Errorf("there is no compression %d", s.compression)
+		return s, fmt.Errorf("WithCompression: there is no compression %d", s.compression)
 	}
-	if min(s.batchBytes, s.bufferBytes) <= 0 || s.linger < 0 ||
-		min(s.deliveryTimeout, s.requestTimeout, s.connectTimeout) <= 0 {
-		return s, errors.New("sizes and timeouts must be positive")
-	}
+	s.require(s.batchBytes > 0, "WithBatchBytes must be positive")
+	s.require(s.bufferBytes > 0, "WithBufferBytes must be positive")
+	s.require(s.deliveryTimeout > 0, "WithDeliveryTimeout must be positive")
+	s.require(s.requestTimeout > 0, "WithRequestTimeout must be positive")
+	s.require(s.connectTimeout > 0, "WithConnectTimeout must be positive")
+	s.require(s.linger >= 0, "WithLinger must not be negative")
 	return s, s.err
 }
 
@@ -181,10 +195,11 @@ type memberSettings struct {
 	membership *pb.Membership
 	manual     bool
 	retry      *Retry
+	doubts     *doubts
 }
 
-func newMemberSettings(m *pb.Membership, options []ConsumerOption) memberSettings {
-	s := memberSettings{membership: m}
+func newMemberSettings(m *pb.Membership, options []ConsumerOption, d *doubts) memberSettings {
+	s := memberSettings{membership: m, doubts: d}
 	for _, option := range options {
 		if s.require(option != nil, "an option must not be nil"); option != nil {
 			option(&s)
@@ -196,7 +211,9 @@ func newMemberSettings(m *pb.Membership, options []ConsumerOption) memberSetting
 		s.require(isName(topic), "each topic needs a name in UTF-8")
 	}
 	s.require(utf8.ValidString(m.MemberId), "the id of a member must be UTF-8")
-	s.require(m.RejoinTimeoutMs >= 0 && m.ReleaseTimeoutMs >= 0, "timeouts must not be negative")
+	s.require(m.RejoinTimeoutMs >= 0, "the time of StaticMember must not be negative")
+	s.require(m.ReleaseTimeoutMs >= 0, "ReleaseTimeout must not be negative")
+	d.ofStart(Start{m.Start})
 	s.require(m.GetStart().GetPosition() == nil, "a group cannot start AtOffset; return offsets from OnAssigned")
 	if s.err != nil {
 		s.err = newError(codes.InvalidArgument, "", "%v", s.err)
@@ -228,16 +245,31 @@ func ManualCommit() ConsumerOption { return func(s *memberSettings) { s.manual =
 // StaticMember names the member, so that it keeps its partitions if it returns within rejoin.
 func StaticMember(id string, rejoin time.Duration) ConsumerOption {
 	return func(s *memberSettings) {
+		if id == "" {
+			s.doubts.warn("StaticMember", "has no id, so the member loses its partitions at a restart")
+		}
+		s.doubts.ofBrokerTimeout("the time of StaticMember", rejoin)
 		s.membership.MemberId, s.membership.RejoinTimeoutMs = id, milliseconds(rejoin)
 	}
 }
 
 // ReleaseTimeout limits the time for a record whose partition must move. Default: 1 minute.
 func ReleaseTimeout(d time.Duration) ConsumerOption {
-	return func(s *memberSettings) { s.membership.ReleaseTimeoutMs = milliseconds(d) }
+	return func(s *memberSettings) {
+		s.doubts.ofBrokerTimeout("ReleaseTimeout", d)
+		s.membership.ReleaseTimeoutMs = milliseconds(d)
+	}
 }
 
 // Retrying chooses what happens to a record whose handler fails. Other partitions continue meanwhile.
-func Retrying(retry Retry) ConsumerOption { return func(s *memberSettings) { s.retry = &retry } }
+func Retrying(retry Retry) ConsumerOption {
+	return func(s *memberSettings) {
+		if s.retry != nil && *s.retry != retry {
+			s.doubts.warn("Retrying", "is given twice, and only the last one counts: set all fields in one")
+		}
+		s.doubts.ofDuration("Retry.Backoff", retry.Backoff)
+		s.retry = &retry
+	}
+}
 
 func milliseconds(d time.Duration) int32 { return int32(max(-1, min(d.Milliseconds(), 1<<31-1))) }

@@ -8,11 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"time"
 	"unicode/utf8"
 
 	"google.golang.org/protobuf/encoding/protowire"
 )
+
+const deliverAtHeader = "taffrail-deliver-at"
 
 // Record is a record to send, or one that was read.
 type Record struct {
@@ -35,9 +38,22 @@ type Record struct {
 	Receipt uint64 `json:"-"`
 }
 
+// WithDeliverAt returns a copy that no work queue delivers before a time. It replaces an earlier
+// due time, and the zero time removes that. Consumers get the record at once.
+func (r Record) WithDeliverAt(due time.Time) Record {
+	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h Header) bool { return h.Key == deliverAtHeader })
+	if !due.IsZero() {
+		r.Headers = append(r.Headers, Header{deliverAtHeader, strconv.AppendInt(nil, due.UnixMilli(), 10)})
+	}
+	return r
+}
+
+// wasRead does not go by Topic, which users of Kafka's clients set in new records.
+func (r *Record) wasRead() bool { return r.Topic != "" && !r.AppendTime.IsZero() }
+
 // checkPartition accepts a record that was read and is forwarded as it is.
 func (r *Record) checkPartition() error {
-	if !r.Pinned && r.Partition != 0 && r.Topic == "" {
+	if !r.Pinned && r.Partition != 0 && !r.wasRead() {
 		return fmt.Errorf("taffrail: the record has Partition %d, which needs Pinned: true", r.Partition)
 	}
 	return nil

@@ -3,6 +3,7 @@
 package taffrail
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"regexp"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials"
@@ -105,8 +107,39 @@ func (c *connection) askToken(ctx context.Context) (bearer, error) {
 	return "", fmt.Errorf("the token function failed: %w", err)
 }
 
+// checkCertificate logs and returns why the client's certificate or one of its issuers is not valid
+// at a time, or returns "". The client still uses it, because a proxy may accept it.
+func (c *connection) checkCertificate(now time.Time) string {
+	identity := c.identity.Load()
+	if identity == nil {
+		return ""
+	}
+	for i, der := range identity.Certificate {
+		var problem string
+		switch parsed, err := x509.ParseCertificate(der); {
+		case err == nil && now.After(parsed.NotAfter):
+			problem = "expired at " + parsed.NotAfter.Format(time.RFC3339) + ": renew it"
+		case err == nil && now.Before(parsed.NotBefore):
+			problem = "is not valid before " + parsed.NotBefore.Format(time.RFC3339) + ": check the clocks"
+		default:
+			continue
+		}
+		name := "the client certificate " + cmp.Or(c.files.TLSCert, "in WithCertificatePEM")
+		if i > 0 {
+			name += " has an issuer that"
+		}
+		c.doubts.warn(name, "%s", problem)
+		return name + " " + problem
+	}
+	return ""
+}
+
+func (c *connection) hasCredentials() bool {
+	return c.files != (Credentials{}) || c.secrets.authorities != nil || c.secrets.certificate != nil || c.secrets.token != nil
+}
+
 func (c *connection) security() ([]grpc.DialOption, error) {
-	if c.files == (Credentials{}) && c.secrets.authorities == nil && c.secrets.certificate == nil && c.secrets.token == nil {
+	if !c.hasCredentials() {
 		return []grpc.DialOption{grpc.WithTransportCredentials(insecure.NewCredentials())}, nil
 	}
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: c.secrets.authorities}
@@ -128,6 +161,10 @@ func (c *connection) security() ([]grpc.DialOption, error) {
 			return nil, fmt.Errorf("cannot use tls-cert %s with its key: %w", c.files.TLSCert, err)
 		}
 		config.Certificates = []tls.Certificate{identity}
+	}
+	if len(config.Certificates) > 0 {
+		c.identity.Store(&config.Certificates[0])
+		c.checkCertificate(time.Now())
 	}
 	options := []grpc.DialOption{grpc.WithTransportCredentials(credentials.NewTLS(config))}
 	if c.files.TokenFile == "" {

@@ -51,6 +51,7 @@ func (o TransactionOptions) check(group string) error {
 type Transaction struct {
 	ctx    context.Context // parent of its spans
 	tracer trace.Tracer    // nil without OpenTelemetry
+	doubts *doubts
 
 	mu      sync.Mutex
 	spans   []trace.Span
@@ -74,6 +75,7 @@ func (t *Transaction) add(topic string, r *Record) error {
 	if !isName(topic) {
 		return errTopicName()
 	}
+	t.doubts.ofRecord(topic, r)
 	if t.tracer != nil {
 		span, traced := startSend(t.ctx, t.tracer, topic, []Record{*r})
 		if r = &traced[0]; len(t.spans) < maxOpenSpans {
@@ -132,7 +134,7 @@ func (t *Transaction) end() ([]*pb.TopicRecords, error) {
 
 // inTransaction passes a new transaction to a function that fills and commits it, and ends its spans.
 func (c *Client) inTransaction(ctx context.Context, run func(*Transaction) error) (err error) {
-	tx := &Transaction{ctx: ctx, tracer: c.producer.tracer}
+	tx := &Transaction{ctx: ctx, tracer: c.producer.tracer, doubts: c.connection.doubts}
 	err = ErrAbort // stays after a panic
 	defer func() {
 		_, _ = tx.end()

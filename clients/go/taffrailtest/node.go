@@ -9,6 +9,7 @@ package taffrailtest
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -67,6 +68,16 @@ func (n *Node) Connect(t testing.TB, options ...taffrail.Option) *taffrail.Clien
 		}
 	})
 	return client
+}
+
+// NewTopic creates a topic that no other test has. Its name also serves for a group or a queue.
+func (n *Node) NewTopic(t testing.TB, partitions int32) string {
+	t.Helper()
+	name := "test-" + rand.Text()
+	if err := n.Connect(t).CreateTopic(t.Context(), taffrail.NewTopic{Name: name, Partitions: partitions}); err != nil {
+		t.Fatal(err)
+	}
+	return name
 }
 
 // Launch runs a node until [Node.Close], so that TestMain can share it. The context limits the start.

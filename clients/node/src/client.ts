@@ -11,6 +11,7 @@ import * as check from "./checks.js";
 import { prepare } from "./codec.js";
 import type { Connection } from "./connection.js";
 import { Consumer } from "./consumer.js";
+import * as doubts from "./doubts.js";
 import { closed, fromStatus, TaffrailError, withOutcome } from "./errors.js";
 import { atExit } from "./exit.js";
 import {
@@ -183,6 +184,10 @@ export class Client implements AsyncDisposable {
     if (topics.length === 0) throw new RangeError("consume needs at least one topic");
     if (typeof given.start === "number" && given.start >= 0)
       throw new RangeError("a group cannot start at an offset: return offsets from onAssigned");
+    doubts.ofStart(this.#log, "start", given.start);
+    doubts.ofTimeout(this.#log, "rejoinTimeoutMs", given.rejoinTimeoutMs);
+    doubts.ofTimeout(this.#log, "releaseTimeoutMs", given.releaseTimeoutMs);
+    if ((given.autoCommit as unknown) === "") this.#log.once("autoCommit is empty, which counts as false");
     const membership = {
       groupId: String(given.group),
       topics: [topics].flat().map(String),
@@ -243,6 +248,10 @@ export class Client implements AsyncDisposable {
       signal: lenient.signal,
     });
     const { start, untilEnd, partitions } = given;
+    doubts.ofStart(this.#log, "start", start);
+    if (partitions?.length === 0) this.#log.once("partitions is empty, so all partitions are read");
+    if (untilEnd && start === "latest")
+      this.#log.once('untilEnd with the start "latest" ends at once: for the last n, pass -n');
     const terms = {
       reader: {
         topic: String(topic),
@@ -304,16 +313,24 @@ export class Client implements AsyncDisposable {
       existOk: lenient.flag,
       signal: lenient.signal,
     });
+    doubts.ofZero(this.#log, "partitions", given.partitions);
+    doubts.ofZero(this.#log, "replicas", given.replicas);
     const request = {
       topic,
       partitionCount: given.partitions,
       replicationFactor: given.replicas,
-      configs: given.config,
+      configs: Object.fromEntries(
+        Object.entries(given.config ?? {}).map(([key, value]) => [key, String(value)]),
+      ),
     };
     try {
       await this.#connection.change(admin.createTopic, request, "TOPIC_EXISTS", given.signal);
     } catch (error) {
       if (!given.existOk || !(error instanceof TaffrailError) || error.reason !== "TOPIC_EXISTS") throw error;
+      if (!given.partitions && !given.replicas && !given.config) return;
+      // The caller may lack this permission.
+      const found = await this.describeTopic(topic, { signal: given.signal }).catch(() => undefined);
+      if (found) doubts.ofExistingTopic(this.#log, given, found);
     }
   }
 
@@ -376,6 +393,7 @@ export class Client implements AsyncDisposable {
     if (to === undefined) this.#log.once('resetGroup has no position, so it takes "earliest"');
     else check.start("the new position", to);
     lenient.options(this.#log, "resetGroup", given, { topic: lenient.text, signal: lenient.signal });
+    doubts.ofStart(this.#log, "the new position", to);
     const target = { case: "to", value: startPosition(to) } as const;
     const { results } = await this.call(
       groups.resetGroupOffsets,
@@ -407,10 +425,21 @@ export class Client implements AsyncDisposable {
       timeoutMs: limit,
       delayMs: check.offset,
       maxOpen: check.count,
+      existOk: check.flag,
       start: check.start,
       signal: check.signal,
     });
-    const { start, signal, backoffMs = 0, maxBackoffMs = 0, timeoutMs = 0, delayMs = 0, ...rest } = given;
+    doubts.ofStart(this.#log, "start", given.start);
+    const {
+      start,
+      signal,
+      existOk,
+      backoffMs = 0,
+      maxBackoffMs = 0,
+      timeoutMs = 0,
+      delayMs = 0,
+      ...rest
+    } = given;
     const settings = create(QueueSettingsSchema, {
       ...rest,
       topic,
@@ -419,11 +448,22 @@ export class Client implements AsyncDisposable {
       timeoutMs: BigInt(timeoutMs),
       delayMs: BigInt(delayMs),
     });
-    await this.call(
-      QueueService.method.putQueue,
-      { queue, settings, start: startPosition(start), mode: PutMode.CREATE },
-      { signal },
-    );
+    const { putQueue } = QueueService.method;
+    try {
+      await this.call(
+        putQueue,
+        { queue, settings, start: startPosition(start), mode: PutMode.CREATE },
+        { signal },
+      );
+    } catch (error) {
+      if (!existOk || !(error instanceof TaffrailError) || error.reason !== "INVALID_CONFIG") throw error;
+      // This passes if the queue exists, and differs only in what an operator can alter.
+      const trial = { queue, settings, mode: PutMode.ALTER, validateOnly: true };
+      await this.call(putQueue, trial, { signal }).catch((refusal: unknown) => {
+        throw refusal instanceof TaffrailError && refusal.code === "NOT_FOUND" ? error : refusal;
+      });
+      this.#log.once(`queue ${queue} stays as it is: ${error.details}`);
+    }
   }
 
   async describeQueue(queue: string, given?: options.Abortable): Promise<QueueDescription> {

@@ -3,6 +3,8 @@
 import { types } from "node:util";
 import { gunzipSync } from "node:zlib";
 import type { Codec } from "./compression.js";
+import { isUsualTime } from "./doubts.js";
+import { checkDueTime, withDueTime } from "./due.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
 import { ignore } from "./lenient.js";
 import type { Log } from "./log.js";
@@ -11,6 +13,7 @@ import type { ConsumedRecord, Data, NewRecord } from "./records.js";
 const RECORD_OVERHEAD_BYTES = 26; // tags, lengths and the timestamp
 const HEADER_OVERHEAD_BYTES = 15;
 const NO_HEADERS = Object.freeze([]);
+const CONSUMED_FIELDS = ["topic", "partition", "offset", "appendTimeMs", "leaderEpoch"];
 const EMPTY = Buffer.alloc(0);
 
 /** The broker encodes batches of other codecs again for this client. */
@@ -26,10 +29,12 @@ export interface Prepared {
   size: number;
 }
 
-function toBytes(data: Data): Uint8Array {
+function toBytes(data: Data, name: string): Uint8Array {
   if (typeof data === "string") return Buffer.from(data);
   if (data instanceof Uint8Array || types.isUint8Array(data)) return data;
-  throw new TypeError(`expected a string or a Uint8Array, but found ${typeof data}`);
+  throw new TypeError(
+    `${name} must be a string or a Uint8Array, but found ${typeof data}: encode it first, as with JSON.stringify`,
+  );
 }
 
 function checkFields(record: NewRecord, log: Log): void {
@@ -38,30 +43,43 @@ function checkFields(record: NewRecord, log: Log): void {
   }
   for (const field in record) {
     if (field === "value" || field === "key" || field === "headers" || field === "timestampMs") continue;
-    if ("offset" in record) return; // a consumed record is forwarded
+    if (field === "deliverAt") continue;
+    if ("offset" in record && CONSUMED_FIELDS.includes(field)) continue; // a consumed record is forwarded
     if (record[field as keyof NewRecord] === undefined) continue;
-    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs"]);
+    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs", "deliverAt"]);
   }
 }
 
 function toHeader(pair: readonly [string, Data]): readonly [Uint8Array, Uint8Array] {
   if (typeof pair !== "object" || !(pair.length >= 2))
-    throw new TypeError("expected a header as [name, value]");
-  return [Buffer.from(String(pair[0])), toBytes(pair[1])];
+    throw new TypeError("each of headers must be [name, value]");
+  return [Buffer.from(String(pair[0])), toBytes(pair[1], `${String(pair[0])} in headers`)];
+}
+
+function headersOf(record: NewRecord, log: Log): Prepared["headers"] {
+  const given = record.headers || [];
+  if (typeof given !== "object")
+    throw new TypeError(`headers must be an object or a list, but found ${typeof given}`);
+  const headers = (Symbol.iterator in given ? [...given] : Object.entries(given)).map(toHeader);
+  if (record.deliverAt !== undefined) return withDueTime(headers, record.deliverAt);
+  for (const header of headers) checkDueTime(header, log);
+  return headers;
 }
 
 export function prepare(record: NewRecord, log: Log): Prepared {
   checkFields(record, log);
-  const key = record.key === undefined || record.key === null ? null : toBytes(record.key);
-  const value = record.value === null ? null : toBytes(record.value);
+  const key = record.key === undefined || record.key === null ? null : toBytes(record.key, "key");
+  const value = record.value === null ? null : toBytes(record.value, "value");
   const timeMs = record.timestampMs ?? Date.now();
   if (!Number.isInteger(timeMs) || timeMs < 0 || timeMs > 2 ** 51) {
     throw new RangeError(`timestampMs must be milliseconds since 1970, but is ${timeMs}`);
   }
+  if (timeMs !== 0 && timeMs === record.timestampMs && !isUsualTime(timeMs))
+    log.once("timestampMs is far from the present: it counts as milliseconds since 1970");
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  if (!record.headers) return { key, value, headers: NO_HEADERS, timeMs, size };
-  const pairs = Symbol.iterator in record.headers ? [...record.headers] : Object.entries(record.headers);
-  const headers = pairs.map(toHeader);
+  if (!record.headers && record.deliverAt === undefined)
+    return { key, value, headers: NO_HEADERS, timeMs, size };
+  const headers = headersOf(record, log);
   headers.forEach(([name, data]) => (size += HEADER_OVERHEAD_BYTES + name.length + data.length));
   return { key, value, headers, timeMs, size };
 }

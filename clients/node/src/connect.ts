@@ -3,6 +3,7 @@ import * as check from "./checks.js";
 import { Client } from "./client.js";
 import { loadCodec } from "./compression.js";
 import { Connection } from "./connection.js";
+import * as doubts from "./doubts.js";
 import { TaffrailError } from "./errors.js";
 import * as lenient from "./lenient.js";
 import { Log } from "./log.js";
@@ -64,6 +65,8 @@ export async function connect(
   const cluster = resolveProfile(addresses?.join(), profile, picked(given, CREDENTIALS), process.env);
   cluster.rack = given.rack || cluster.rack;
   const connection = new Connection(cluster, settings.requestTimeoutMs, new Log(settings.warn));
+  doubts.ofSettings(connection.log, given, settings);
+  doubts.ofVariables(connection.log, process.env, cluster);
   const codec = await loadCodec(settings.compression);
   signal?.throwIfAborted();
   if (waitForBroker) await greet(connection, settings.connectTimeoutMs, signal);

@@ -2,7 +2,7 @@
 import type { DescMessage, DescMethodUnary, MessageInitShape, MessageShape } from "@bufbuild/protobuf";
 import * as grpc from "@grpc/grpc-js";
 import { Channel, HANDSHAKE_MS } from "./channel.js";
-import { channelCredentials } from "./credentials.js";
+import { certificateProblem, channelCredentials } from "./credentials.js";
 import {
   asFailure,
   backoffMs,
@@ -49,6 +49,7 @@ export class Connection {
   ) {
     this.#profile = profile;
     channelCredentials(profile.files);
+    this.#checkCertificate();
     this.#current = Math.floor(Math.random() * profile.addresses.length); // spreads the clients
   }
 
@@ -168,8 +169,9 @@ export class Connection {
       this.reached();
       if (reuse && !this.#closed) this.#spare ??= { channel, index, since: performance.now() };
       return result;
-    } catch (error) {
+    } catch (thrown) {
       if (this.#closed) throw closed();
+      const error = this.#explained(thrown);
       if (error instanceof TaffrailError && isPassing(error) && error.reason !== "RECONNECT") {
         if (!signal?.aborted) this.#failed(error);
         this.#current = (index + 1) % this.#profile.addresses.length;
@@ -181,6 +183,23 @@ export class Connection {
       this.#channels.delete(channel);
       if (this.#spare?.channel !== channel) channel.close();
     }
+  }
+
+  /** Logs and returns what is wrong with the client's certificate. A proxy may accept it all the same. */
+  #checkCertificate(): string | undefined {
+    const problem = certificateProblem(this.#profile.files, Date.now());
+    if (problem) this.log.once(problem);
+    return problem;
+  }
+
+  #explained(error: unknown): unknown {
+    if (!(error instanceof TaffrailError)) return error;
+    const { details, code, reason, metadata, maybeStored, retryAfterMs } = error;
+    const problem =
+      (["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(reason) || code === "UNAUTHENTICATED") &&
+      this.#checkCertificate();
+    if (!problem) return error;
+    return new TaffrailError(`${problem}; ${details}`, code, reason, metadata, maybeStored, retryAfterMs);
   }
 
   /** Lends a channel to an advertised address, and closes it afterwards. Its failure is no outage. */

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+import { X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as grpc from "@grpc/grpc-js";
 import { summary } from "./log.js";
@@ -31,6 +32,28 @@ export function channelCredentials(
       );
     }),
   );
+}
+
+/** Returns why the client's certificate or one of its issuers is not valid at a time, if that is so. */
+export function certificateProblem(given: Credentials, nowMs: number): string | undefined {
+  const shown = (time: string): string => new Date(time).toISOString().replace(".000", "");
+  for (const [index, { validFrom, validTo }] of chainOf(given).entries()) {
+    const which = `the client certificate ${given.tlsCert || "in tlsCertPem"}${index > 0 ? " has an issuer that" : ""}`;
+    if (nowMs > Date.parse(validTo)) return `${which} expired at ${shown(validTo)}: renew it`;
+    if (nowMs < Date.parse(validFrom))
+      return `${which} is not valid before ${shown(validFrom)}: check the clocks`;
+  }
+  return undefined;
+}
+
+function chainOf(given: Credentials): X509Certificate[] {
+  try {
+    const text = pem(given.tlsCert, given.tlsCertPem, "tlsCertPem")?.toString();
+    const blocks = text?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
+    return blocks?.map((block) => new X509Certificate(block)) ?? [];
+  } catch {
+    return []; // the next connection reports a missing or damaged file
+  }
 }
 
 function tlsCredentials(given: Credentials): grpc.ChannelCredentials {

@@ -37,6 +37,7 @@ export const file: check.Check = (name, value) => {
 
 /** Warns once of an unknown property. Throws if it only spells an absent one differently. */
 export function ignore(log: Log, owner: string, given: object, key: string, known: string[]): void {
+  if (key === "deliverAt") throw new TypeError(`${owner} has no option deliverAt: put it in the record`);
   const plain = key.replace(/(?<=.)[-_]/g, "").toLowerCase();
   const meant = known.find((each) => each.toLowerCase() === plain && !(each in given));
   if (meant) throw new TypeError(`${owner} has no ${key}: write ${meant}`);
@@ -50,6 +51,7 @@ export function options<T extends object>(
   given: T | undefined,
   known: Record<keyof NoInfer<T>, check.Check>,
 ): void {
+  if ((given as unknown) === 0) log.once(`${call} ignores the 0 in place of its options: pass an object`);
   if (given) check.options(given, known, (key) => ignore(log, call, given, key, Object.keys(known)));
 }
 

@@ -155,8 +155,9 @@ export interface TopicOptions extends Abortable {
   /** Default: that of the cluster, as for `replicas`. */
   partitions?: number;
   replicas?: number;
-  config?: Record<string, string>;
-  /** If true, the call also succeeds if the topic exists. */
+  /** Settings such as `{ "retention.ms": "7d" }`. */
+  config?: Record<string, string | number | bigint | boolean>;
+  /** If true, the call also succeeds if the topic exists. It stays as it is. */
   existOk?: boolean;
 }
 
@@ -173,4 +174,6 @@ export interface QueueOptions extends Abortable {
   delayMs?: number;
   maxOpen?: number;
   start?: Start;
+  /** If true, other settings of an existing queue only cause a warning. Its topics and order must be the same. */
+  existOk?: boolean;
 }

@@ -12,6 +12,8 @@ export interface NewRecord {
   headers?: Record<string, Data> | readonly (readonly [string, Data])[];
   /** Default: the present. */
   timestampMs?: number;
+  /** Time before which no work queue delivers the record. Consumers get it at once. */
+  deliverAt?: Date;
 }
 
 /** Record that was read. Its key and value keep their whole batch in memory. */

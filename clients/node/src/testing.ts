@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 import { spawn } from "node:child_process";
+import { randomUUID } from "node:crypto";
 import { statSync } from "node:fs";
 import type { Socket } from "node:net";
 import * as path from "node:path";
 import { createInterface } from "node:readline";
 import * as check from "./checks.js";
+import { connect } from "./connect.js";
 
 const START_MS = 300_000; // a clone builds itself first
 const STOP_MS = 30_000;
@@ -16,6 +18,8 @@ export interface TestNode extends AsyncDisposable {
   readonly bootstrap: string;
   /** Address of the console and the metrics. */
   readonly http: string;
+  /** Creates a topic that no other test has, by default with one partition, and resolves with its name. */
+  readonly newTopic: (partitions?: number) => Promise<string>;
   /** Stops the node, and deletes its data. */
   readonly stop: () => Promise<void>;
 }
@@ -64,7 +68,19 @@ export async function startNode(given: TestNodeOptions = {}): Promise<TestNode> 
   if (line === undefined) throw new Error(`the test node did not start: ${log}`);
   [child, ...pipes].forEach((handle) => handle.unref());
   const { bootstrap, http } = JSON.parse(line) as TestNode;
-  return { bootstrap, http, stop, [Symbol.asyncDispose]: stop };
+  return {
+    bootstrap,
+    http,
+    newTopic: (partitions = 1) => newTopic(bootstrap, partitions),
+    stop,
+    [Symbol.asyncDispose]: stop,
+  };
+}
+
+async function newTopic(bootstrap: string, partitions: number): Promise<string> {
+  const [name, client] = [`test-${randomUUID()}`, await connect(bootstrap)];
+  await client.createTopic(name, { partitions }).finally(() => client.close());
+  return name;
 }
 
 function findProgram(): string {

@@ -2,6 +2,7 @@
 import { randomBytes } from "node:crypto";
 import * as check from "./checks.js";
 import type { Connection } from "./connection.js";
+import { ofTimeout } from "./doubts.js";
 import { asFailure, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import type { GroupPosition } from "./generated/taffrail/v1/group_service_pb.js";
 import {
@@ -43,7 +44,9 @@ export class Writer {
     private readonly options: TransactionOptions,
     /** Writers of the client that are open or have a name. */
     private readonly registry: Set<Writer> = new Set(),
-  ) {}
+  ) {
+    ofTimeout(connection.log, "timeoutMs", options.timeoutMs);
+  }
 
   get log(): Log {
     return this.connection.log;

@@ -102,7 +102,7 @@ class ConnectingTest(unittest.TestCase):
             lambda: client.append("t", [taffrail.NewRecord("v")], expected_offset=1.0),
             lambda: client.flush(math.nan),
             lambda: client.close(-1),
-            lambda: client.create_topic("t", config={"retention.ms": 5}),
+            lambda: client.create_topic("t", config={"retention.ms": [5]}),
             lambda: client.reset_group("g", "latest", topic=5),
             lambda: client.transactional_producer(None),
         )

@@ -9,6 +9,10 @@ import time
 import types
 from decimal import Decimal
 
+from google.protobuf.message import Message
+
+from taffrail import _doubts
+
 _LAZY = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
 
@@ -21,6 +25,9 @@ def seconds(name: str, value: object, zero: bool = True) -> float:
         raise _wrong_type(name, "a number of seconds", value)
     if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
         raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
+    # 5000 and 30000 are usual in milliseconds. Long times in seconds are like 1800 and 86400.
+    if 1_000 <= float(value) < 1e6 and float(value) % 500 == 0:
+        _doubts.warn(name, "is %s, which counts as seconds, not as milliseconds", value)
     return float(value)
 
 
@@ -44,6 +51,8 @@ def limit(name: str, value: object) -> int:
         raise _wrong_type(name, "a number", value)
     if not float(value) >= 1:
         raise ValueError(f"{name} must be at least 1, but is {value}")
+    if float(value) % 1 > 0:
+        _doubts.warn(name, "is %s, and is rounded down", value)
     return int(min(float(value), sys.maxsize))
 
 
@@ -63,6 +72,15 @@ def text(name: str, value: object, empty: bool = False) -> str:
     if not value and not empty:
         raise ValueError(f"{name} must not be empty")
     return str.__str__(value)
+
+
+def field(message: Message, key: str, value: object, name: str = "") -> None:
+    """Sets a field of a request, and adds the argument's name to protobuf's errors."""
+    try:
+        message.MergeFrom(type(message)(**{key: value}))
+    except (TypeError, ValueError) as error:
+        kind = TypeError if isinstance(error, TypeError) else ValueError
+        raise kind(f"{name or key} cannot be {value!r}: {error}") from None
 
 
 def plain_function(name: str, value: object) -> None:

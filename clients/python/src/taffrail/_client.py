@@ -2,17 +2,19 @@
 """Client for programs with threads."""
 
 import contextlib
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Sequence
+from datetime import datetime
 from typing import Self, Unpack
 
 import grpc
 
 from taffrail import _checks
 from taffrail._consumer import Consumer, Reader
+from taffrail._creation import Config
 from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
-from taffrail._records import Data, Headers, NewRecord, Stored
+from taffrail._records import Data, Headers, NewRecord, Stored, with_due_time
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._tasks import QueueOptions, Task
@@ -112,11 +114,13 @@ class Client:
         headers: Headers | None = None,
         partition: int | None = None,
         timestamp_ms: int | None = None,
+        deliver_at: datetime | None = None,
         on_delivery: OnDelivery | None = None,
     ) -> Delivery:
         """Buffers a record, which is stored once and in order. Blocks while the buffer is full.
 
         Args:
+            deliver_at: Time before which no work queue delivers the record, with a time zone.
             on_delivery: Gets the record's place and None, or None and its failure. One thread of
                 the client calls these functions, in the order of each partition.
 
@@ -126,6 +130,8 @@ class Client:
         """
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
+        if deliver_at is not None:
+            headers = with_due_time(headers, deliver_at)
         delivery = Delivery()
         producer = delivery._producer = self._producer
         entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
@@ -227,10 +233,15 @@ class Client:
         partitions: int = 0,
         *,
         replicas: int = 0,
-        config: Mapping[str, str] | None = None,
+        config: Config | None = None,
         exist_ok: bool = False,
     ) -> None:
-        """Creates a topic. 0 stands for the cluster's default."""
+        """Creates a topic. 0 stands for the cluster's default.
+
+        Args:
+            config: Settings such as {"retention.ms": "7d"}.
+            exist_ok: Also succeed if the topic exists. It stays as it is.
+        """
         run(self._session.create_topic(topic, partitions, replicas, config or {}, exist_ok))
 
     def add_partitions(self, topic: str, total: int) -> None:
@@ -260,10 +271,21 @@ class Client:
         run(self._session.delete_group(group))
 
     def create_queue(
-        self, queue: str, topic: str, *, start: Start = "earliest", **settings: Unpack[QueueOptions]
+        self,
+        queue: str,
+        topic: str,
+        *,
+        start: Start = "earliest",
+        exist_ok: bool = False,
+        **settings: Unpack[QueueOptions],
     ) -> None:
-        """Creates a work queue. Succeeds if it exists with the same settings."""
-        run(self._session.create_queue(queue, topic, start, settings))
+        """Creates a work queue. Succeeds if it exists with the same settings.
+
+        Args:
+            exist_ok: Also succeed, with a warning, if it has other settings. They stay as they
+                are. Another topic, dead topic or order is still an error.
+        """
+        run(self._session.create_queue(queue, topic, start, settings, exist_ok))
 
     def describe_queue(self, queue: str) -> QueueDescription:
         return run(self._session.describe_queue(queue))

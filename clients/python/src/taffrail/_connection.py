@@ -175,6 +175,9 @@ class Connection:
             if isinstance(failure, ValueError):
                 raise
             translated = _errors.from_call(failure, address)
+            is_unanswered = translated.reason in ("UNAVAILABLE", "DEADLINE_EXCEEDED")
+            if is_unanswered or translated.code == "UNAUTHENTICATED":
+                translated.message = self._credentials.explain(translated.message)
             has_failed = _errors.is_passing(translated) and translated.reason != "RECONNECT"
             if has_failed and not advertised:
                 self._current = (index + 1) % len(self._profile.addresses)

@@ -2,16 +2,18 @@
 """Certificates and tokens from files, from memory or from a function."""
 
 import math
+import os
 import re
 import time
 from collections.abc import Callable, Mapping
 from concurrent.futures import Future
+from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
 import grpc
 
-from taffrail import _checks
+from taffrail import _certificates, _checks, _doubts
 from taffrail._outage import LOG
 from taffrail._profile import Source
 from taffrail._waiting import block, in_thread
@@ -37,6 +39,8 @@ def take_sources(options: dict[str, Any]) -> dict[str, Source]:
             raise ValueError(f"{name} and {other} exclude each other: set one of them")
         if "-----BEGIN " in str(path):  # the error about a missing file would quote it
             raise ValueError(f"{name} is the path of a file: pass its content as {other}")
+        if path and not isinstance(path, str | os.PathLike):
+            raise TypeError(f"{name} must be a path, but is of type {type(path).__name__}")
         if path:
             sources[key] = Path(path)
         elif given is not None and other == "token":
@@ -58,6 +62,7 @@ class Credentials:
         self._patience = patience  # seconds for the token function
         self._hung: set[Future[object]] = set()
         self._warned = -math.inf
+        self._certificate = b""  # as it was last read
 
     def read(self) -> dict[str, bytes]:
         """Returns all credentials but a function's token."""
@@ -68,12 +73,30 @@ class Credentials:
             try:
                 found[key] = source.read_bytes() if isinstance(source, Path) else source
             except OSError as error:
-                raise ValueError(f"cannot read the credentials: {error}") from None
+                raise ValueError(f"cannot read the credentials: {error} ({key})") from None
             pattern, expected = (_TOKEN, "one token") if key == "token-file" else (_PEM, "PEM")
             if not pattern.search(found[key]):
                 place = source if isinstance(source, Path) else "in memory"
                 raise ValueError(f"{key} {place} must contain {expected}")
+        self._certificate = found.get("tls-cert", b"")
+        if problem := self._certificate_problem():
+            _doubts.warn(self._certificate_name(), problem)
         return found
+
+    def explain(self, failure: str) -> str:
+        """Adds what the client knows of its certificate, because gRPC hides TLS alerts."""
+        if problem := self._certificate_problem():
+            return f"{self._certificate_name()} {problem}; {failure}"
+        if self._certificate and "TSI_DATA_CORRUPTED" in failure:
+            return f"{failure}; the server may not trust the CA of {self._certificate_name()}"
+        return failure
+
+    def _certificate_problem(self) -> str | None:
+        return _certificates.problem(self._certificate, datetime.now(UTC))
+
+    def _certificate_name(self) -> str:
+        source = self._sources["tls-cert"]
+        return f"the client certificate {source if isinstance(source, Path) else 'in tls_cert_pem'}"
 
     def for_channel(self, require_open: Callable[[], None]) -> grpc.ChannelCredentials | None:
         if not self._sources:

@@ -5,7 +5,7 @@ import math
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Any, TypeAlias, TypedDict, get_args
 
-from taffrail import _checks
+from taffrail import _checks, _doubts
 from taffrail._calls import as_steps, check_function
 from taffrail._connection import Connection
 from taffrail._consumer_stats import ConsumerStats
@@ -78,28 +78,31 @@ class Members:
             group_id=group,
             topics=_topic_names(topics),
             start=start_position(options.get("start", "earliest")),
-            member_id=options.get("member_id"),
-            rejoin_timeout_ms=_milliseconds("rejoin_timeout", options.get("rejoin_timeout", 0)),
-            release_timeout_ms=_milliseconds("release_timeout", options.get("release_timeout", 0)),
+            rejoin_timeout_ms=_milliseconds("rejoin_timeout", options),
+            release_timeout_ms=_milliseconds("release_timeout", options),
             client_id=self._client_id,
         )
+        _checks.field(membership, "member_id", options.get("member_id"))
         if membership.start.HasField("position"):
             raise ValueError("a group cannot start at an offset. Return offsets from on_assigned")
         given: Mapping[str, Any] = options
         callbacks = {name: given[name] for name in get_args(Event) if given.get(name) is not None}
+        if given.get("auto_commit", True) in (None, ""):
+            _doubts.warn("auto_commit", "is %r, which counts as False", given["auto_commit"])
         auto_commit = _checks.flag("auto_commit", options.get("auto_commit", True))
         return self._feed(groups.ConsumeOpen(membership=membership), auto_commit, callbacks)
 
     def reader(self, topic: str, start: Start, until_end: bool, partitions: Sequence[int]) -> Feed:
         _checks.text("topic", topic)
-        reader = groups.TopicReader(
-            topic=topic,
-            start=start_position(start),
-            until_end=until_end,
-            partitions=partitions,
-        )
+        reader = groups.TopicReader(topic=topic, start=start_position(start))
+        _checks.field(reader, "until_end", until_end)
+        _checks.field(reader, "partitions", partitions)
         for partition in reader.partitions:
-            _checks.integer("a partition", partition)
+            _checks.integer("each of partitions", partition)
+        if not reader.partitions and not isinstance(partitions, tuple | None):
+            _doubts.warn("partitions", "is empty, so all partitions are read")
+        if reader.until_end and start == "latest":
+            _doubts.warn("until_end", "with start='latest' ends at once. For the last n, pass -n")
         return self._feed(groups.ConsumeOpen(reader=reader), False, {})
 
     def _feed(
@@ -123,8 +126,9 @@ def _topic_names(topics: Topics) -> list[str]:
     return [_checks.text("topic", name) for name in names]
 
 
-def _milliseconds(name: str, seconds: float) -> int:
-    _checks.seconds(name, seconds)
+def _milliseconds(name: str, options: Mapping[str, Any]) -> int:
+    _doubts.of_zero(name, options.get(name))
+    seconds = _checks.seconds(name, options.get(name, 0))
     if seconds * 1000 >= 1 << 31:
         raise ValueError(f"{name} is too long: {seconds} s")
     return math.ceil(seconds * 1000)

@@ -3,10 +3,12 @@
 
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
 from typing import Any, NamedTuple, TypeAlias
 
 import cramjam
 
+from taffrail import _doubts
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -15,6 +17,8 @@ Prepared: TypeAlias = tuple[bytes | None, bytes | None, list[wire.Header] | None
 """Key, value, headers, time, and an upper bound of the encoded size."""
 
 RECORD_OVERHEAD_BYTES = 26  # tags, lengths and the timestamp
+USUAL_TIMES_MS = range(10**11, 10**14)  # 1973 to 5138. The present is outside in any other unit
+_DELIVER_AT = "taffrail-deliver-at"
 
 
 class Record(NamedTuple):
@@ -53,21 +57,65 @@ def for_attempt(record: Record) -> Record:
     return record._replace(headers=list(record.headers)) if record.headers else record
 
 
-def to_bytes(data: Data | None) -> bytes | None:
+def to_bytes(data: Data | None, name: str = "key") -> bytes | None:
     if isinstance(data, str):
         return data.encode()
     if data is None or type(data) is bytes:
         return data
     if isinstance(data, bytes | bytearray | memoryview):
         return bytes(data)
-    raise TypeError(f"expected bytes, str or None, but found {type(data).__name__}")
+    raise TypeError(
+        f"{name} must be bytes, str or None, but is of type {type(data).__name__}. "
+        "Encode it first, for example with str() or json.dumps()"
+    )
 
 
-def _header(pair: tuple[str, Data]) -> wire.Header:
-    if isinstance(pair, str | bytes | Mapping):  # it might unpack into two letters or keys
-        raise TypeError("headers must be a mapping, or pairs of a name and a value")
-    name, data = pair
-    return wire.Header(key=name, value=to_bytes(data))
+def _pairs(headers: Headers) -> list[tuple[str, Data]]:
+    if isinstance(headers, Mapping):
+        return list(headers.items())
+    try:
+        given: list[Any] = list(headers)
+        # These might unpack into two letters or keys.
+        if not any(isinstance(pair, str | bytes | Mapping) for pair in given):
+            return [(name, data) for name, data in given]
+        cause = None
+    except (TypeError, ValueError) as error:
+        cause = error
+    raise TypeError("headers must be a mapping, or pairs of a name and a value") from cause
+
+
+def _header(name: str, data: Data) -> wire.Header:
+    if name is None or data is None:
+        _doubts.warn("headers", "has None in the header %r, which is stored as empty", name)
+    elif not isinstance(name, str | bytes):
+        raise TypeError(f"a name in headers must be a str, but is of type {type(name).__name__}")
+    value = data if type(data) is bytes else to_bytes(data, f"{name} in headers")
+    header = wire.Header(key=name, value=value)
+    if name and len(name) == len(_DELIVER_AT):
+        _check_due_time(header.key, header.value)
+    return header
+
+
+def _check_due_time(name: str, text: bytes) -> None:
+    if name != _DELIVER_AT:
+        if name.lower().replace("_", "-") == _DELIVER_AT:
+            _doubts.warn("headers", "has %s, which delays no task. Use deliver_at=", name)
+    elif text != b"0" and not (text.isdigit() and len(text) < 19 and int(text) in USUAL_TIMES_MS):
+        message = "has %s: %r, which is not in milliseconds since 1970. Use deliver_at="
+        _doubts.warn("headers", message, name, text[:40])
+
+
+def with_due_time(headers: Headers | None, due: datetime) -> Headers:
+    """Returns headers that delay a task. The time replaces that of a record which is sent again."""
+    if not isinstance(due, datetime) or due.utcoffset() is None:
+        raise TypeError(
+            f"deliver_at must be a datetime with a time zone, but is {due!r}. "
+            "Write datetime.now(UTC) + timedelta(hours=1), for example"
+        )
+    if (due_ms := round(due.timestamp() * 1000)) not in USUAL_TIMES_MS:
+        raise ValueError(f"deliver_at is {due}: check the unit from which it was computed")
+    others = [pair for pair in _pairs(headers or ()) if pair[0] != _DELIVER_AT]
+    return [*others, (_DELIVER_AT, str(due_ms))]
 
 
 def prepare(
@@ -75,18 +123,19 @@ def prepare(
 ) -> Prepared:
     """Checks a record, so that adding it to a batch cannot fail halfway."""
     if type(value) is not bytes:
-        value = to_bytes(value)
+        value = to_bytes(value, "value")
     if type(key) is not bytes:
         key = to_bytes(key)
     if time_ms is None:
         time_ms = time.time_ns() // 1_000_000
     elif isinstance(time_ms, bool) or not isinstance(time_ms, int) or not 0 <= time_ms < 1 << 62:
         raise ValueError(f"timestamp_ms must be milliseconds since 1970, but is {time_ms!r}")
+    elif time_ms and int(time_ms) not in USUAL_TIMES_MS:
+        _doubts.warn("timestamp_ms", "is %d, which counts as milliseconds since 1970", time_ms)
     size = RECORD_OVERHEAD_BYTES + len(key or b"") + len(value or b"")
     if headers is None:
         return key, value, None, time_ms, size
-    pairs = headers.items() if isinstance(headers, Mapping) else headers
-    encoded = [_header(pair) for pair in pairs]
+    encoded = [_header(name, data) for name, data in _pairs(headers)]
     return key, value, encoded, time_ms, size + sum(5 + each.ByteSize() for each in encoded)
 
 

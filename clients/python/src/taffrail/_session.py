@@ -5,13 +5,14 @@ import contextlib
 import os
 import time
 import weakref
-from collections.abc import Callable, Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator
 from typing import Any, cast
 
-from taffrail import _checks, _credentials, _errors, _host, _profile
+from taffrail import _checks, _creation, _credentials, _doubts, _errors, _host, _profile
 from taffrail._connection import Connection
 from taffrail._errors import TaffrailError
 from taffrail._members import Controls, Members
+from taffrail._outage import LOG
 from taffrail._outputs import Outputs
 from taffrail._producer import Producer
 from taffrail._sender import Sender
@@ -41,8 +42,12 @@ class Session:
         sources, name = _credentials.take_sources(rest), rest.pop("profile", None)
         rack = rest.pop("rack", None)
         rack = "" if rack is None else _checks.text("rack", rack, empty=True)
+        _doubts.of_misspelt_variables(os.environ)
         profile = _profile.resolve(_joined(bootstrap), name, sources, os.environ, rack)
         settings = self._settings = Settings(**rest)
+        settings.warn_of_conflicts(options)
+        if bootstrap is not None or name:
+            _doubts.of_unread_variables(os.environ, bool(profile.files), bool(profile.rack))
         _host.cooperate_with_gevent()
         self.connection = Connection(profile, settings)
         self._sender = Sender(self.connection, settings)
@@ -107,7 +112,8 @@ class Session:
         _checks.seconds("timeout", timeout)
         if not 0.001 <= timeout <= 900:
             raise ValueError(f"timeout must be 0.001 to 900 s, but is {timeout}")
-        terms = OpenWriterRequest(name=name, timeout_ms=int(timeout * 1000))
+        terms = OpenWriterRequest(timeout_ms=int(timeout * 1000))
+        _checks.field(terms, "name", name)
         if not isinstance(group, Controls):
             _checks.text("group", group)
             terms.group_id, source = group, None
@@ -158,25 +164,31 @@ class Session:
         return whole
 
     def create_topic(
-        self, name: str, partitions: int, replicas: int, config: Mapping[str, str], exist_ok: bool
+        self, name: str, partitions: int, replicas: int, config: _creation.Config, exist_ok: bool
     ) -> Steps[None]:
         exist_ok = _checks.flag("exist_ok", exist_ok)
-        for setting, value in dict(config).items():
-            _checks.text(f"the value of {setting}", value, empty=True)
-        request = admin.CreateTopicRequest(
-            topic=name, partition_count=partitions, replication_factor=replicas, configs=config
-        )
+        request = _creation.topic_request(name, partitions, replicas, config)
         try:
             yield from self._call(request, True)
         except TaffrailError as error:
             # With `maybe_stored`, the call has probably met its own earlier attempt.
             if error.reason != "TOPIC_EXISTS" or not (exist_ok or error.maybe_stored):
                 raise
+            if request.partition_count or request.replication_factor or request.configs:
+                yield from self._warn_of_differences(request)
+
+    def _warn_of_differences(self, wanted: admin.CreateTopicRequest) -> Steps[None]:
+        with contextlib.suppress(TaffrailError):  # the caller may lack the permission
+            found = yield from self._pages(admin.DescribeTopicRequest(topic=wanted.topic))
+            if other := _creation.differences(wanted, found.topic):
+                LOG.warning(
+                    "topic %s exists and stays as it is: %s", wanted.topic, "; ".join(other)
+                )
 
     def add_partitions(self, name: str, total: int) -> Steps[None]:
-        yield from self._call(
-            admin.CreatePartitionsRequest(topic=name, partition_count=total), True
-        )
+        request = admin.CreatePartitionsRequest(topic=name)
+        _checks.field(request, "partition_count", total, "total")
+        yield from self._call(request, True)
 
     def delete_topic(self, name: str) -> Steps[None]:
         try:
@@ -199,26 +211,31 @@ class Session:
         return self._pages(groups.DescribeGroupRequest(group_id=group))
 
     def reset_group(self, group: str, to: Start, topic: str) -> Steps[None]:
-        request = groups.ResetGroupOffsetsRequest(
-            group_id=group, topic=topic, to=start_position(to)
-        )
+        request = groups.ResetGroupOffsetsRequest(group_id=group, to=start_position(to, "to"))
+        _checks.field(request, "topic", topic)
         results = (yield from self._call(request, True)).results
         for result in results:
             if result.HasField("error"):
                 raise _errors.with_outcome(_errors.from_status(result.error), len(results) > 1)
 
     def create_queue(
-        self, queue: str, topic: str, start: Start, options: QueueOptions
+        self, queue: str, topic: str, start: Start, options: QueueOptions, exist_ok: bool
     ) -> Steps[None]:
-        if unknown := options.keys() - QueueOptions.__optional_keys__:
-            raise TypeError(f"create_queue() has no option {min(unknown)!r}")
-        request = queues.PutQueueRequest(
-            queue=queue,
-            settings=queues.QueueSettings(topic=topic, **options),
-            start=start_position(start),
-            mode=queues.PUT_MODE_CREATE,
-        )
-        yield from self._call(request, True)
+        exist_ok = _checks.flag("exist_ok", exist_ok)
+        request = _creation.queue_request(queue, topic, start, options)
+        try:
+            yield from self._call(request, True)
+        except TaffrailError as error:
+            if not exist_ok or error.reason != "INVALID_CONFIG":
+                raise
+            # This passes if the queue exists, and differs only in what an operator can alter.
+            request.mode, request.validate_only = queues.PUT_MODE_ALTER, True
+            request.ClearField("start")
+            try:
+                yield from self._call(request)
+            except TaffrailError as refusal:
+                raise (error if refusal.code == "NOT_FOUND" else refusal) from None
+            LOG.warning("queue %s stays as it is: %s", queue, error.message)
 
     def describe_queue(self, queue: str) -> Steps[queues.QueueDescription]:
         response = yield from self._call(queues.DescribeQueueRequest(queue=queue))

@@ -3,12 +3,14 @@
 
 import os
 import re
+import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 from typing import Literal, TypeAlias, TypedDict
 
-from taffrail import _checks
+from taffrail import _checks, _doubts
+from taffrail._records import USUAL_TIMES_MS
 from taffrail.v1 import log_service_pb2 as log
 
 Compression: TypeAlias = Literal["none", "gzip", "snappy", "lz4", "zstd"]
@@ -16,6 +18,9 @@ Start: TypeAlias = Literal["earliest", "latest"] | datetime | int
 """An end of the log, a time, an offset, or -n for the last n records of each partition."""
 Addresses: TypeAlias = str | Sequence[str]
 Topics: TypeAlias = str | Sequence[str]
+
+
+_YEAR_SECONDS = 365 * 86_400
 
 
 class Options(TypedDict, total=False):
@@ -56,7 +61,9 @@ class Settings:
 
     def __post_init__(self) -> None:
         if self.compression not in ("none", "gzip", "snappy", "lz4", "zstd"):
-            raise ValueError(f"expected none, gzip, snappy, lz4 or zstd, not {self.compression!r}")
+            raise ValueError(
+                f"compression must be none, gzip, snappy, lz4 or zstd, not {self.compression!r}"
+            )
         for name in "batch_bytes", "buffer_bytes":
             setattr(self, name, _checks.limit(name, getattr(self, name)))
         for name in "linger", "delivery_timeout", "request_timeout", "connect_timeout":
@@ -67,14 +74,36 @@ class Settings:
         if not re.fullmatch("[ -~]{1,128}", self.client_id):
             raise ValueError("client_id must be at most 128 printable ASCII characters")
 
+    def warn_of_conflicts(self, given: Options) -> None:
+        if self.linger >= self.delivery_timeout:
+            _doubts.warn("linger", "is not below delivery_timeout, so records can fail unsent")
+        elif self.linger >= 5:
+            _doubts.warn(
+                "linger", "is %s, which counts as seconds, not as milliseconds", self.linger
+            )
+        if "batch_bytes" in given and self.batch_bytes > self.buffer_bytes:
+            _doubts.warn("batch_bytes", "is above buffer_bytes, so no batch reaches that size")
+        if "connect_timeout" in given and not self.wait_for_broker and "token" not in given:
+            _doubts.warn("connect_timeout", "has no effect with wait_for_broker=False")
 
-def start_position(start: Start) -> log.StartPosition:
+
+def start_position(start: Start, name: str = "start") -> log.StartPosition:
     if isinstance(start, datetime):
-        return log.StartPosition(timestamp_ms=int(start.timestamp() * 1000))
+        time_ms = int(start.timestamp() * 1000)
+        if 86_400_000 < time_ms < USUAL_TIMES_MS.start:  # 1 January 1970 means "all"
+            _doubts.warn(name, "is %s: check the unit from which it was computed", start)
+        return log.StartPosition(timestamp_ms=time_ms)
     if isinstance(start, int) and not isinstance(start, bool):
+        _checks.integer(name, abs(start))
+        if any(abs(start / unit - time.time()) < _YEAR_SECONDS for unit in (1, 1000)):
+            _doubts.warn(
+                name, "is %d, which counts as an offset. For a time, pass a datetime", start
+            )
         if start < 0:
             return log.StartPosition(last_records=-start)
         return log.StartPosition(position=log.Position(offset=start))
     if start not in ("earliest", "latest"):
-        raise ValueError(f"expected 'earliest', 'latest', a datetime or a number, not {start!r}")
+        raise ValueError(
+            f"{name} must be 'earliest', 'latest', a datetime or an int, not {start!r}"
+        )
     return log.StartPosition(anchor=log.ANCHOR_LATEST if start == "latest" else log.ANCHOR_EARLIEST)

@@ -5,6 +5,7 @@ import contextlib
 import secrets
 import threading
 import time
+from datetime import datetime
 from typing import Any
 
 from taffrail import _checks, _errors, _tracing
@@ -12,7 +13,7 @@ from taffrail._connection import Connection, Line, Metadata
 from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._latest import POLL_SECONDS
-from taffrail._records import Data, Headers, prepare
+from taffrail._records import Data, Headers, prepare, with_due_time
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import transaction_service_pb2 as api
@@ -42,14 +43,19 @@ class Transaction:
         headers: Headers | None = None,
         partition: int | None = None,
         timestamp_ms: int | None = None,
+        deliver_at: datetime | None = None,
     ) -> None:
         """Adds a record. It never waits, so it is no coroutine with asyncio either."""
         if self._request is None:
             raise RuntimeError("the transaction has ended: send inside its `with` block")
+        if deliver_at is not None:
+            headers = with_due_time(headers, deliver_at)
         record = prepare(value, key, headers, timestamp_ms)
         entries = self._request.records
         if self._last != (topic, partition):
             _checks.text("topic", topic)
+            if partition is not None:
+                _checks.field(api.TopicRecords(), "partition", partition)
             if partition is not None and partition < 0:
                 raise ValueError(f"partition must be at least 0, but is {partition}")
             self._last = None  # in case a signal handler raises in between

@@ -4,17 +4,19 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator, Callable, Generator, Mapping, Sequence
+from collections.abc import AsyncIterator, Callable, Generator, Sequence
+from datetime import datetime
 from typing import Self, Unpack
 
 import grpc
 
 from taffrail import _checks, _event_loop
 from taffrail._aio_consumer import Consumer, Reader
+from taffrail._creation import Config
 from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
-from taffrail._records import Data, Headers, NewRecord, Stored
+from taffrail._records import Data, Headers, NewRecord, Stored, with_due_time
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._tasks import QueueOptions, Task
@@ -113,6 +115,7 @@ class Client:
         headers: Headers | None = None,
         partition: int | None = None,
         timestamp_ms: int | None = None,
+        deliver_at: datetime | None = None,
         on_delivery: OnDelivery | None = None,
     ) -> Delivery:
         """Buffers a record. `on_delivery` is a plain function, and runs on this event loop.
@@ -122,6 +125,8 @@ class Client:
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
             on_delivery = _event_loop.on_this_loop(on_delivery)
+        if deliver_at is not None:
+            headers = with_due_time(headers, deliver_at)
         delivery = Delivery()
         producer = delivery._producer = self._producer
         entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
@@ -190,7 +195,7 @@ class Client:
         partitions: int = 0,
         *,
         replicas: int = 0,
-        config: Mapping[str, str] | None = None,
+        config: Config | None = None,
         exist_ok: bool = False,
     ) -> None:
         await run_async(
@@ -222,9 +227,15 @@ class Client:
         await run_async(self._session.delete_group(group))
 
     async def create_queue(
-        self, queue: str, topic: str, *, start: Start = "earliest", **settings: Unpack[QueueOptions]
+        self,
+        queue: str,
+        topic: str,
+        *,
+        start: Start = "earliest",
+        exist_ok: bool = False,
+        **settings: Unpack[QueueOptions],
     ) -> None:
-        await run_async(self._session.create_queue(queue, topic, start, settings))
+        await run_async(self._session.create_queue(queue, topic, start, settings, exist_ok))
 
     async def describe_queue(self, queue: str) -> QueueDescription:
         return await run_async(self._session.describe_queue(queue))

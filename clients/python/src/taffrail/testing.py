@@ -7,11 +7,13 @@ import os
 import shutil
 import subprocess
 import tempfile
+import uuid
 from collections.abc import Mapping
 from pathlib import Path
 from typing import IO, Self
 
 from taffrail import _checks
+from taffrail._client import connect
 from taffrail._waiting import in_thread
 
 __all__ = ["Node"]
@@ -61,6 +63,13 @@ class Node:
             self.bootstrap, self.http = addresses["bootstrap"], addresses["http"]
             self._running = stack.pop_all()
         return self
+
+    def new_topic(self, partitions: int = 1) -> str:
+        """Creates a topic that no other test has. Its name also serves for a group or a queue."""
+        name = f"test-{uuid.uuid4()}"
+        with connect(self.bootstrap) as client:
+            client.create_topic(name, partitions)
+        return name
 
     def __exit__(self, *failure: object) -> None:
         running, self._running = self._running, None

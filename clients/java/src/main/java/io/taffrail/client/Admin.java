@@ -424,6 +424,16 @@ public interface Admin {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
+    /**
+     * Creates a work queue as {@link #createQueue} does, but also succeeds, with a warning, if it
+     * has other settings. They stay as they are. Another topic, dead topic or order is still an
+     * error.
+     */
+    default CompletableFuture<QueueSettings> ensureQueue(
+            String queue, QueueSettings settings, StartFrom start) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
     /** Replaces all settings of a work queue. Its two topics and its order cannot change. */
     default CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());

@@ -46,6 +46,7 @@ public record ClientProfile(String bootstrap, Credentials credentials, String ra
      */
     public static ClientProfile load(
             Optional<String> name, Optional<String> bootstrap, Map<String, String> environment) {
+        Doubts.ofVariables(environment.keySet());
         Path home = Path.of(variable(environment, "HOME").orElse(System.getProperty("user.home")));
         Path usual =
                 variable(environment, "XDG_CONFIG_HOME")
@@ -76,7 +77,9 @@ public record ClientProfile(String bootstrap, Credentials credentials, String ra
                 address,
                 credentials(key -> variable(overrides, variableOf(key)).map(Path::of))
                         .or(credentials(key -> Optional.ofNullable(stored.get(key)).map(resolve))),
-                variable(overrides, variableOf("rack")).orElse(stored.getOrDefault("rack", "")));
+                variable(overrides, variableOf("rack"))
+                        .orElse(stored.getOrDefault("rack", ""))
+                        .strip());
     }
 
     private static String address(ClientProfileFile file, String name) {

@@ -133,6 +133,9 @@ public final class Processor {
      */
     public void run(Handler handler) throws InterruptedException {
         Objects.requireNonNull(handler, "handler");
+        if (!autoCommit) {
+            Doubts.warn("a processor ignores autoCommit = false, and commits by itself");
+        }
         if (retry.onFailure().isEmpty() && retry.deadLetterTopic().isEmpty()) {
             LOG.warn(
                     "records that fail {} times will be skipped; call process, or choose RETRY, STOP,"

@@ -4,6 +4,7 @@ package io.taffrail.client;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordHeader;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -89,6 +90,13 @@ public final class ProducerRecord {
 
     /** Returns a copy of this record whose headers are replaced by the given ones. */
     public ProducerRecord withHeaders(List<RecordHeader> all) {
+        all.forEach(Doubts::ofHeader);
+        for (RecordHeader old : headers) {
+            if (isDueTime(old) && all.stream().noneMatch(ProducerRecord::isDueTime)) {
+                Doubts.warn(
+                        "withHeaders removes the record's due time: call withDeliverAt after it");
+            }
+        }
         return new ProducerRecord(topic, partition, key, value, List.copyOf(all), timestampMs);
     }
 
@@ -97,8 +105,29 @@ public final class ProducerRecord {
      * record gets the time at which it is sent.
      */
     public ProducerRecord withTimestampMs(long timestamp) {
+        Doubts.ofTime("the timestampMs of a record", timestamp);
         return new ProducerRecord(
                 topic, partition, key, value, headers, OptionalLong.of(timestamp));
+    }
+
+    /**
+     * Returns a copy of this record that no work queue delivers before a time. Consumers get it at
+     * once. The time is a header, so call this after {@link #withHeaders}. It replaces an earlier
+     * one.
+     */
+    public ProducerRecord withDeliverAt(Instant due) {
+        if (!Doubts.isUsualTime(Objects.requireNonNull(due, "deliverAt").toEpochMilli())) {
+            throw new IllegalArgumentException(
+                    "deliverAt is " + due + ": check the unit from which it was computed");
+        }
+        List<RecordHeader> all = new ArrayList<>(headers);
+        all.removeIf(ProducerRecord::isDueTime);
+        all.add(RecordHeader.of(Doubts.DELIVER_AT, utf8(Long.toString(due.toEpochMilli()))));
+        return withHeaders(all);
+    }
+
+    private static boolean isDueTime(RecordHeader header) {
+        return Doubts.DELIVER_AT.equals(header.key());
     }
 
     public String topic() {

@@ -50,6 +50,7 @@ public sealed interface StartFrom {
      * 1970. Without such a record, reading starts at {@link #latest}.
      */
     static StartFrom timestampMs(long timestampMs) {
+        Doubts.ofTime("StartFrom.timestampMs", timestampMs);
         return new AtTimestamp(timestampMs);
     }
 

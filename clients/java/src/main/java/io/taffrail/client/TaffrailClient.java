@@ -93,6 +93,7 @@ public final class TaffrailClient implements AutoCloseable {
     public Producer newProducer(ProducerSettings settings) {
         requireOpen();
         requireCodec(settings);
+        Doubts.ofSettings(settings);
         Closing closing = new Closing();
         StreamingProducer producer =
                 new StreamingProducer(settings, connection, Clock.SYSTEM, closing);

@@ -24,6 +24,11 @@ public record TransactionSettings(String name, Duration timeout, ProducerSetting
             throw new IllegalArgumentException(
                     "timeout is " + timeout + ": allowed is 1 ms to 15 minutes");
         }
+        if (sending.acks() != Acks.ALL || !sending.idempotent()) {
+            Doubts.warn(
+                    "transactions ignore acks and idempotent in sending: they use ALL and true");
+        }
+        Doubts.ofSettings(sending);
         sending = sending.withAcks(Acks.ALL).withIdempotent(true);
     }
 

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.testing.TaffrailNode;
 import io.taffrail.node.Distribution;
 import java.io.IOException;
@@ -33,8 +32,8 @@ class JavaTestNodeIT {
     @Test
     void theNodeStoresARecord() {
         try (TaffrailClient client = TaffrailClient.connect(node.bootstrap())) {
-            TaffrailClient.await(client.admin().createTopic(NewTopic.named("orders")));
-            var sent = client.newProducer().send(ProducerRecord.of("orders", "lamp"));
+
+            var sent = client.newProducer().send(ProducerRecord.of(node.newTopic(1), "lamp"));
             assertThat(TaffrailClient.await(sent).offset()).hasValue(0);
         }
         assertThat(node.http()).startsWith("127.0.0.1:").isNotEqualTo(node.bootstrap());

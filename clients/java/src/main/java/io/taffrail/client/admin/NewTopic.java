@@ -40,6 +40,7 @@ public record NewTopic(
     }
 
     public NewTopic withPartitionCount(int count) {
+        Zeros.check("partitionCount", count);
         return new NewTopic(
                 topic,
                 OptionalInt.of(count),
@@ -50,6 +51,7 @@ public record NewTopic(
     }
 
     public NewTopic withReplicationFactor(int factor) {
+        Zeros.check("replicationFactor", factor);
         return new NewTopic(
                 topic, partitionCount, OptionalInt.of(factor), configs, assignments, validateOnly);
     }

@@ -47,21 +47,25 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxAttempts(int value) {
+        Zeros.check("maxAttempts", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, value, backoff, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withBackoff(Duration value) {
+        Zeros.check("backoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, value, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withMaxBackoff(Duration value) {
+        Zeros.check("maxBackoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, value, timeout, delay, maxOpen);
     }
 
     public QueueSettings withTimeout(Duration value) {
+        Zeros.check("timeout in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, value, delay, maxOpen);
     }
@@ -80,6 +84,7 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxOpen(int value) {
+        Zeros.check("maxOpen", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, timeout, delay, value);
     }

@@ -6,8 +6,10 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.Status;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.Pem;
@@ -19,6 +21,7 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -41,6 +44,7 @@ final class CredentialFiles implements ClientInterceptor {
     private final Optional<Reloading<String>> token;
     private final Optional<String> fixedToken;
     private final Set<Reloading<?>> failing = ConcurrentHashMap.newKeySet();
+    private volatile OwnCertificate ownCertificate = OwnCertificate.NONE;
 
     private CredentialFiles(Credentials files) throws IOException {
         tls =
@@ -81,7 +85,7 @@ final class CredentialFiles implements ClientInterceptor {
         }
     }
 
-    private static SslContext context(Credentials files) throws IOException {
+    private SslContext context(Credentials files) throws IOException {
         Optional<Pem> certificate = pem(files.tlsCert(), files.tlsCertPem(), "tlsCertPem");
         Optional<Pem> key = pem(files.tlsKey(), files.tlsKeyPem(), "tlsKeyPem");
         Optional<TlsIdentity> own =
@@ -91,6 +95,9 @@ final class CredentialFiles implements ClientInterceptor {
         if (own.isPresent()) {
             own.get().requireClientUsage();
             own.get().keyWarning().ifPresent(LOG::warn);
+            ownCertificate =
+                    new OwnCertificate(certificate.get().origin(), List.of(own.get().chain()));
+            ownCertificate.problemAt(Instant.now()).ifPresent(HealthLog.LOG::warn);
         }
         Optional<Pem> authorities = pem(files.tlsCa(), files.tlsCaPem(), "tlsCaPem");
         return TlsContexts.client(
@@ -122,7 +129,16 @@ final class CredentialFiles implements ClientInterceptor {
                 token.map(Reloading::get)
                         .or(() -> fixedToken)
                         .ifPresent(bearer -> headers.put(AUTHORIZATION, bearer));
-                super.start(listener, headers);
+                super.start(explaining(listener), headers);
+            }
+        };
+    }
+
+    private <R> ClientCall.Listener<R> explaining(ClientCall.Listener<R> listener) {
+        return new SimpleForwardingClientCallListener<>(listener) {
+            @Override
+            public void onClose(Status status, Metadata trailers) {
+                super.onClose(ownCertificate.explain(status, Instant.now()), trailers);
             }
         };
     }

@@ -173,6 +173,13 @@ public record Failure(
                 return Optional.of(
                         address + " does not speak TLS, but this client has credentials");
             }
+            if (at instanceof SSLHandshakeException
+                    && String.valueOf(status.getDescription()).startsWith(OwnCertificate.SUBJECT)) {
+                return Optional.of(
+                        status.getDescription().replaceAll(PIPELINE, "")
+                                + ": "
+                                + Throwables.getRootCause(at).getMessage());
+            }
             if (at instanceof SSLHandshakeException) {
                 return Optional.of(
                         "the TLS handshake with %s failed: %s; check the CA, the host name and the client certificate"
@@ -238,7 +245,8 @@ public record Failure(
                 StatusTranslator.toStatus(
                         LogFailure.of(
                                 LogError.REQUEST_TOO_LARGE,
-                                "a proxy refuses the size of this request (HTTP 413); raise its limit")),
+                                "a proxy refuses the size of this request (HTTP 413); raise its limit: "
+                                        + message)),
                 address);
     }
 

@@ -367,6 +367,19 @@ public final class RemoteAdmin implements Admin {
     }
 
     @Override
+    public CompletableFuture<QueueSettings> ensureQueue(
+            String queue, QueueSettings settings, StartFrom start) {
+        return createQueue(queue, settings, start)
+                .exceptionallyCompose(
+                        thrown ->
+                                ExistingQueue.accept(
+                                        thrown,
+                                        () ->
+                                                queues.alter(queue, settings, true)
+                                                        .thenApply(Reply::value)));
+    }
+
+    @Override
     public CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings) {
         return queues.alter(queue, settings, false).thenApply(reply -> reply.value().settings());
     }

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.testing;
 
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.NewTopic;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -60,6 +63,15 @@ public final class TaffrailNode
     /** Returns the address of metrics and health, {@code host:port}. */
     public String http() {
         return address("http");
+    }
+
+    /** Creates a topic that no other test has. Its name also serves for a group or a queue. */
+    public String newTopic(int partitions) {
+        NewTopic topic = NewTopic.named("test-" + UUID.randomUUID()).withPartitionCount(partitions);
+        try (TaffrailClient client = TaffrailClient.connect(bootstrap())) {
+            TaffrailClient.await(client.admin().createTopic(topic));
+        }
+        return topic.topic();
     }
 
     private synchronized String address(String name) {

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checked requests that create topics and queues."""
+
+import numbers
+import re
+from collections.abc import Mapping
+from typing import TypeAlias
+
+from taffrail import _checks, _doubts
+from taffrail._settings import Start, start_position
+from taffrail._tasks import QueueOptions
+from taffrail.v1 import admin_service_pb2 as admin
+from taffrail.v1 import queue_service_pb2 as queues
+
+Config: TypeAlias = Mapping[str, str | float | bool]
+
+
+def topic_request(
+    name: str, partitions: int, replicas: int, config: Config
+) -> admin.CreateTopicRequest:
+    request = admin.CreateTopicRequest()
+    _checks.field(request, "topic", name)
+    _checks.field(request, "partition_count", partitions, "partitions")
+    _checks.field(request, "replication_factor", replicas, "replicas")
+    if not hasattr(config, "items"):
+        raise TypeError(f"config must be a dict, but is of type {type(config).__name__}")
+    for key, value in config.items():
+        request.configs[_checks.text("a key of config", key)] = _setting(key, value)
+    return request
+
+
+def _setting(key: str, value: object) -> str:
+    if isinstance(value, float) and value.is_integer():
+        value = int(value)
+    if isinstance(value, numbers.Real):
+        return str(value).lower()  # True is one too
+    return _checks.text(f"{key} in config", value, empty=True)
+
+
+def differences(wanted: admin.CreateTopicRequest, found: admin.TopicDescription) -> list[str]:
+    """Compares a request with an existing topic. Only brokers can read values with a unit."""
+    present = {each.name: each.value for each in found.configs}
+    rows: list[tuple[str, object, object]] = [
+        ("partitions", wanted.partition_count, len(found.partitions)),
+        ("replicas", wanted.replication_factor, found.replication_factor),
+    ]
+    for key, value in wanted.configs.items():
+        if not re.fullmatch(r"[\d.]+ ?[A-Za-z]+", value):
+            rows.append((key, value, present.get(key)))
+    return [f"{name} is {has}, not {asked}" for name, asked, has in rows if asked and asked != has]
+
+
+def queue_request(
+    queue: str, topic: str, start: Start, options: QueueOptions
+) -> queues.PutQueueRequest:
+    if unknown := options.keys() - QueueOptions.__optional_keys__:
+        raise TypeError(f"create_queue() has no option {min(unknown)!r}")
+    request = queues.PutQueueRequest(start=start_position(start), mode=queues.PUT_MODE_CREATE)
+    _checks.field(request, "queue", queue)
+    for name, value in {"topic": topic, **options}.items():
+        _checks.field(request.settings, name, value)
+        if name not in ("ordered", "delay_ms"):
+            _doubts.of_zero(name, value)
+    return request

@@ -1,0 +1,239 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests that each option takes effect, or is named in an error or a warning."""
+
+import inspect
+import os
+import tempfile
+import typing
+import unittest
+from datetime import UTC, datetime, timedelta
+from functools import partial
+from math import nan
+from pathlib import Path
+from unittest import mock
+
+from consumer_case import NODE, ConsumerCase
+
+import taffrail
+import taffrail.aio
+from taffrail import _certificates, _doubts
+from taffrail._credentials import Credentials
+from taffrail._outage import LOG
+
+NOW = datetime.now(UTC)
+SECONDS = int(NOW.timestamp())
+DUE = "taffrail-deliver-at"
+TIME, COUNT, START = [-1, nan, "5s", timedelta(1)], [0, -1, nan, "5"], ["first", 1.5, 1 << 70]
+RECORD = {
+    "value": [{}],
+    "key": [7],
+    "headers": [5, ["ab"], [("a",)], {"a": 1}, {1: "a"}],
+    "partition": [-1, 0.5, "1"],
+    "timestamp_ms": [-1, nan, NOW],
+    "deliver_at": [0, SECONDS, timedelta(1), datetime.now(), datetime.fromtimestamp(60, UTC)],
+}
+RETRY = {
+    "on_failure": ["drop", "dead_letter"],
+    "attempts": COUNT,
+    "backoff": TIME,
+    "dead_letter": ["", 5],
+}
+
+# Wrong values, by call and option.
+REFUSED = {
+    "connect": {
+        **dict.fromkeys(["tls_ca", "tls_cert", "tls_key", "token_file"], [5, "missing"]),
+        **dict.fromkeys(
+            ["tls_ca_pem", "tls_cert_pem", "tls_key_pem", "token", "client_id"], [5, ""]
+        ),
+        **dict.fromkeys(["delivery_timeout", "request_timeout", "connect_timeout"], [0, *TIME]),
+        "bootstrap": [5, []],
+        "profile": ["missing"],
+        "rack": [5],
+        "wait_for_broker": ["no", None],
+        "compression": ["ZSTD", None],
+        "batch_bytes": COUNT,
+        "buffer_bytes": COUNT,
+        "linger": TIME,
+    },
+    "Client.send": {**RECORD, "on_delivery": [5]},
+    "Transaction.send": RECORD,
+    "Client.append": {"partition": [-1, None], "expected_offset": [-1, nan]},
+    "Client.flush": {"timeout": TIME},
+    "Client.close": {"timeout": TIME},
+    "Client.consume": {
+        **dict.fromkeys(["member_id", "on_assigned", "on_revoked", "on_lost"], [5]),
+        "start": [0, *START],
+        "auto_commit": ["false"],
+        "rejoin_timeout": TIME,
+        "release_timeout": TIME,
+    },
+    "Client.read": {"start": START, "until_end": ["false"], "partitions": [0, [-1], "0"]},
+    "Client.work": {"concurrency": COUNT, "stop": [True]},
+    "Client.transactional_producer": {"name": [5], "timeout": [0, 10_000, *TIME]},
+    "Client.create_topic": {
+        "partitions": [nan, "3"],
+        "replicas": [nan, "3"],
+        "config": ["a=b", {"retention.ms": None}, {"retention": 1}],
+        "exist_ok": ["false"],
+    },
+    "Client.reset_group": {"topic": [5]},
+    "Client.create_queue": {
+        **dict.fromkeys(
+            ["backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms"], [-2, nan, "5s"]
+        ),
+        **dict.fromkeys(["max_attempts", "max_open"], [-2, nan, "5"]),
+        "dead_topic": [5],
+        "ordered": ["false"],
+        "exist_ok": ["false"],
+        "start": [5, *START],
+    },
+    "Consumer.batches": {"max_records": COUNT},
+    "Consumer.poll": {"max_records": COUNT, "timeout": TIME},
+    "Consumer.commit": {"record": [None, 5]},
+    "Consumer.run": RETRY,
+    "Consumer.process": {**RETRY, "concurrency": COUNT},
+    "Consumer.process_batches": {**RETRY, "max_records": COUNT, "max_wait": TIME},
+}
+
+# Calls that succeed, with a warning that names their first option.
+WARNED = [
+    ("connect", {"linger": 5}),
+    ("connect", {"linger": 2, "delivery_timeout": 1}),
+    ("connect", {"request_timeout": 30_000}),
+    ("connect", {"batch_bytes": 1.5}),
+    ("connect", {"batch_bytes": 200, "buffer_bytes": 100}),
+    ("connect", {"connect_timeout": 5, "wait_for_broker": False}),
+    ("Client.send", {"timestamp_ms": SECONDS}),
+    ("Transaction.send", {"timestamp_ms": SECONDS * 10**6}),
+    ("Client.send", {"headers": {"a": None}}),
+    ("Client.send", {"headers": {DUE: str(SECONDS)}}),
+    ("Client.send", {"headers": {DUE.upper(): str(SECONDS * 1000)}}),
+    ("Client.consume", {"auto_commit": None}),
+    ("Client.consume", {"rejoin_timeout": 0}),
+    ("Client.consume", {"release_timeout": 0}),
+    ("Client.consume", {"start": datetime.fromtimestamp(SECONDS / 1000)}),
+    ("Client.read", {"start": SECONDS}),
+    ("Client.read", {"partitions": []}),
+    ("Client.read", {"until_end": True, "start": "latest"}),
+    ("Client.create_topic", {"partitions": 2, "exist_ok": True}),
+    ("Client.create_queue", {"backoff_ms": 0}),
+]
+
+EXPIRED = b"""
+-----BEGIN CERTIFICATE-----
+MIHIMHwCAQEwBQYDK2VwMBExDzANBgNVBAMMBnJlYWRlcjAeFw0yMDAxMDEwMDAw
+MDBaFw0yMDA0MDEwMDAwMDBaMBExDzANBgNVBAMMBnJlYWRlcjAqMAUGAytlcAMh
+ADtqJ7zOtqQtYqOo0CpvDXNlMhV3HeJDpjrASKGLWdopMAUGAytlcANBAAaDDo24
+pZt846GQidX0LC1SipGlfuKq0epD1emlsCcVSK7JxblE0816hKn2ZMxoon7Kf1Td
+l+Wj2Dkdv7kV/Qo=
+-----END CERTIFICATE-----
+"""
+
+
+def options_of(module):
+    calls = [module.connect]
+    for owner in module.Client, module.Consumer, module.Transaction:
+        calls += [getattr(owner, name) for name in dir(owner) if not name.startswith("_")]
+    for call in calls:
+        name = call.__qualname__.replace("Reader", "Consumer")
+        for each in inspect.signature(call).parameters.values():
+            if each.kind == each.VAR_KEYWORD:
+                yield from (
+                    (name, key) for key in typing.get_args(each.annotation)[0].__annotations__
+                )
+            elif each.default is not each.empty:
+                yield name, each.name
+
+
+class OptionsTest(ConsumerCase):
+    def call(self, call, options):
+        if call == "connect":
+            return taffrail.connect(**{"bootstrap": NODE, **options}).close()
+        owner, method = call.split(".")
+        owners = {
+            "Client": lambda: self.judge,
+            "Consumer": lambda: self.judge.consume(self.topic, self.topic),
+            "Transaction": taffrail.Transaction,
+        }
+        function = getattr(owners[owner](), method)
+        usual = {"handler": print, "to": "latest", "records": [taffrail.NewRecord("v")]}
+        required = {
+            name: usual.get(name, self.topic)
+            for name, each in inspect.signature(function).parameters.items()
+            if each.default is each.empty and each.kind != each.VAR_KEYWORD
+        }
+        return function(**required | options)
+
+    def warnings(self, call, options):
+        _doubts._warned.clear()
+        with self.assertLogs(LOG) as logged:
+            self.call(call, options)
+        return "\n".join(logged.output)
+
+    def test_each_option_has_a_row(self):
+        rows = {(call, option) for call, options in REFUSED.items() for option in options}
+        for module in taffrail, taffrail.aio:
+            self.assertEqual(set(), set(options_of(module)) - rows)
+
+    def test_an_error_names_a_wrong_or_misspelt_option(self):
+        errors = TypeError, ValueError, taffrail.TaffrailError
+        for call, options in REFUSED.items():
+            more = {"topic": f"{self.topic}-new"} if call == "Client.create_topic" else {}
+            for option, values in {**options, "misspelt": [1]}.items():
+                pattern = "(?i)" + option.replace("_", "[-_]")
+                for value in values:
+                    with (
+                        self.subTest((call, option, value)),
+                        self.assertRaisesRegex(errors, pattern),
+                    ):
+                        self.call(call, {**more, option: value})
+
+    def test_a_warning_names_a_doubtful_option_or_variable(self):
+        for call, options in WARNED:
+            with self.subTest((call, options)):
+                self.assertIn(next(iter(options)), self.warnings(call, options))
+        for name in "TAFFRAIL_BOOTSTRAP_SERVERS", "TAFFRAIL_CLIENT_RACK", "TAFFRAIL_CLIENT_TLS_CA":
+            with mock.patch.dict(os.environ, {name: "a"}):
+                self.assertIn(f"{name} is ignored", self.warnings("connect", {}))
+
+    def test_right_options_take_effect_without_a_warning(self):
+        _doubts._warned.clear()
+        topic, due = f"{self.topic}-new", datetime.fromtimestamp(SECONDS, UTC)
+        with self.assertNoLogs(LOG), taffrail.connect(NODE, delivery_timeout=3600) as client:
+            for _ in range(2):
+                client.create_topic(topic, 1, config={"retention.ms": 36e5}, exist_ok=True)
+            client.send(topic, "v", headers={DUE: "0", "a": "b"}, deliver_at=due).result()
+            [record] = client.read(topic, until_end=True)
+        self.assertEqual([("a", b"b"), (DUE, b"%d000" % SECONDS)], list(record.headers))
+
+    def test_a_setting_of_a_topic_may_have_a_unit(self):
+        self.judge.create_topic(topic := f"{self.topic}-new", 1, config={"retention.ms": "2d"})
+        found = {each.name: each.value for each in self.judge.describe_topic(topic).configs}
+        self.assertEqual("172800000", found["retention.ms"])
+
+    def test_exist_ok_accepts_only_differences_that_can_be_altered(self):
+        create = partial(self.judge.create_queue, self.topic, self.topic)
+        self.assertRaisesRegex(
+            taffrail.TaffrailError, "retention", create, delay_ms=10**10, exist_ok=True
+        )
+        create(max_open=7)
+        self.assertRaises(taffrail.TaffrailError, create)
+        self.assertRaises(taffrail.TaffrailError, create, ordered=True, exist_ok=True)
+        self.assertIn("other settings", self.warnings("Client.create_queue", {"exist_ok": True}))
+        self.assertEqual(7, self.judge.describe_queue(self.topic).settings.max_open)
+
+
+class CertificateTest(unittest.TestCase):
+    def test_a_certificate_is_valid_between_its_dates(self):
+        early, valid = datetime(2019, 1, 1, tzinfo=UTC), datetime(2020, 2, 1, tzinfo=UTC)
+        self.assertIn("not valid before 2020-01-01", _certificates.problem(EXPIRED, early))
+        self.assertIsNone(_certificates.problem(EXPIRED, valid))
+
+    def test_a_failure_names_file_and_date_and_keeps_its_reason(self):
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "old.pem")
+        file.write_bytes(EXPIRED)
+        credentials = Credentials({"tls-cert": file}, 1)
+        with self.assertLogs(LOG):
+            credentials.read()
+        self.assertRegex(credentials.explain("why"), "old.pem expired at 2020-04-01T00:00:00Z.*why")
