@@ -29,7 +29,9 @@ test("batches are decoded and encoded again", () => {
       records.map((each) => [(delta = each.offset_delta ?? delta + 1), unhex(each.key), unhex(each.value)]),
     );
     const writer = new RecordsWriter();
-    decoded.forEach((record) => writer.add(prepare(record, { once() {} }), record.timestampMs - header.base_timestamp_ms));
+    decoded.forEach((record) =>
+      writer.add(prepare(record, { once() {} }), record.timestampMs - header.base_timestamp_ms),
+    );
     const expected = unhex(vector.without_null_value_hex ?? vector.records_plain_hex);
     if (!name.startsWith("compacted")) assert.deepEqual(writer.finish(false).records, expected);
   }
