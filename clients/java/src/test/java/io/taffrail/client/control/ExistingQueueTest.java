@@ -20,7 +20,8 @@ class ExistingQueueTest {
         QueueSettings present = QueueSettings.of("t").withMaxOpen(7);
         var trial =
                 CompletableFuture.completedFuture(
-                        new QueueCalls.Stored(QueueSettings.of("t"), Optional.of(present), Optional.empty()));
+                        new QueueCalls.Stored(
+                                QueueSettings.of("t"), Optional.of(present), Optional.empty()));
         assertThat(ExistingQueue.accept(differs, () -> trial).join()).isEqualTo(present);
     }
 
