@@ -88,9 +88,10 @@ final class RestoreMethod {
                         refusal -> {
                             throw StatusTranslator.toException(refusal);
                         });
+        long deadlineNanos = access.clock().nanoTime() + CallDeadline.remaining(AT_MOST).toNanos();
         Optional<TopicImage> present = image.topic(request.getTopic());
         if (present.isPresent()) {
-            return takeOver(request, asked, present.get(), image);
+            return takeOver(request, asked, present.get(), image, deadlineNanos);
         }
         Duration atMost = CallDeadline.remaining(AT_MOST);
         // The listing comes first, because it outlasts a short outage, and the admission does not.
@@ -107,7 +108,7 @@ final class RestoreMethod {
                                                                         request.getTopic(),
                                                                         asked)))
                         .thenCompose(bucket::describe)
-                        .thenCompose(source -> create(request, source));
+                        .thenCompose(source -> create(request, source, deadlineNanos));
         return admission.within(restored, atMost);
     }
 
@@ -122,6 +123,16 @@ final class RestoreMethod {
                                         asked,
                                         deleted,
                                         bucket.store().location()));
+    }
+
+    /**
+     * Returns the result of a step, or ends a restore whose client has been told that it failed.
+     */
+    private <T> T before(long deadlineNanos, T result) {
+        if (access.clock().nanoTime() - deadlineNanos >= 0) {
+            throw StoreAdmission.refusal("the restore has not ended in time");
+        }
+        return result;
     }
 
     private TierOwnership ownership() {
@@ -148,7 +159,8 @@ final class RestoreMethod {
             RestoreTopicRequest request,
             Optional<TierId> asked,
             TopicImage topic,
-            MetadataImage image) {
+            MetadataImage image,
+            long deadlineNanos) {
         TopicId topicId = topic.topic().topicId();
         Optional<TopicTier> tier =
                 image.tiers().of(topicId).filter(found -> !found.former().isEmpty());
@@ -170,7 +182,9 @@ final class RestoreMethod {
                 requireNoOwner(tier.get())
                         .thenCompose(free -> requireNoLoss(request, tier.get(), image));
         if (!request.getValidateOnly()) {
-            prepared = prepared.thenCompose(checked -> acquire(tier.get().takingOver(), false));
+            prepared =
+                    prepared.thenApply(checked -> before(deadlineNanos, checked))
+                            .thenCompose(checked -> acquire(tier.get().takingOver(), false));
         }
         return admission
                 .within(prepared, CallDeadline.remaining(AT_MOST))
@@ -216,7 +230,7 @@ final class RestoreMethod {
 
     /** Lets the controller check the topic before anything is written to the store. */
     private CompletableFuture<RestoreTopicResponse> create(
-            RestoreTopicRequest request, StoredTopic source) {
+            RestoreTopicRequest request, StoredTopic source, long deadlineNanos) {
         RestoreSource.requireWhole(
                 source, request.getConfigsMap(), request.getAcceptLoss(), access.clock().wallMs());
         TierTopic topic = describe(request, source);
@@ -238,7 +252,9 @@ final class RestoreMethod {
         if (request.getValidateOnly()) {
             return checked.thenApply(answer -> response(answer, source, planned));
         }
-        return checked.thenCompose(answer -> writeManifests(topic, request.getAcceptLoss()))
+        return checked.thenApply(answer -> before(deadlineNanos, answer))
+                .thenCompose(
+                        answer -> writeManifests(topic, request.getAcceptLoss(), deadlineNanos))
                 .thenCompose(
                         written ->
                                 commit(topic, written)
@@ -276,14 +292,19 @@ final class RestoreMethod {
                 .build();
     }
 
-    private CompletableFuture<List<Restored>> writeManifests(TierTopic topic, boolean acceptsLoss) {
+    private CompletableFuture<List<Restored>> writeManifests(
+            TierTopic topic, boolean acceptsLoss, long deadlineNanos) {
         List<Integer> partitions = IntStream.range(0, topic.getPartitionCount()).boxed().toList();
         return acquire(TierTranslator.toModel(topic.getPlace()), false)
                 .thenCompose(
                         place ->
                                 Lanes.map(
                                         partitions,
-                                        partition -> writeManifest(topic, partition, acceptsLoss),
+                                        partition ->
+                                                before(
+                                                        deadlineNanos,
+                                                        writeManifest(
+                                                                topic, partition, acceptsLoss)),
                                         access.threads()))
                 .whenComplete(
                         (written, thrown) -> {

@@ -3,6 +3,7 @@ package io.taffrail.broker.admin;
 
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
@@ -10,6 +11,7 @@ import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
 import java.util.List;
@@ -50,7 +52,11 @@ record TakeOverCheck(Bucket bucket, MetadataImage image, TopicTier tier) {
 
     private Optional<String> lossIn(int partition) throws StoreException {
         PartitionObjects objects = new PartitionObjects(bucket.store(), partition);
-        Optional<TierManifest> former = objects.highestManifest(List.of(formerId()));
+        List<TierId> lineage = tier.former().stream().map(FormerTier::tierId).toList();
+        PartitionSurvey.Result survey = PartitionSurvey.run(objects, lineage);
+        Optional<TierManifest> former =
+                survey.found()
+                        .filter(found -> ObjectKey.of(found).name().tierId().equals(formerId()));
         if (former.isEmpty()) {
             return Optional.of(
                     "objects of partition %d whose manifest is missing".formatted(partition));
@@ -60,7 +66,8 @@ record TakeOverCheck(Bucket bucket, MetadataImage image, TopicTier tier) {
             return Optional.empty(); // its leader will begin with that manifest (S16)
         }
         long from = Math.max(former.get().getLogStartOffset(), inheritedEnd(objects, state));
-        long end = former.get().getEnd().getOffset();
+        long end =
+                Math.max(former.get().getEnd().getOffset(), survey.intact().getEnd().getOffset());
         return from < end
                 ? Optional.of(
                         "the offsets %d to %d of partition %d".formatted(from, end - 1, partition))

@@ -158,6 +158,15 @@ final class RetiredTiers {
     private void onDone(
             TierId tierId, Retirement retirement, TierDeletion.State state, boolean isLastTime) {
         retirement.doneMs = OptionalLong.of(environment.clock().wallMs());
+        retirement
+                .deletion
+                .saveFailure()
+                .ifPresent(
+                        why ->
+                                LOG.warn(
+                                        "cannot note the deletion of the tier {} in the store, so objects that are put back may be deleted again after a restart: {}",
+                                        tierId,
+                                        why));
         if (state == TierDeletion.State.KEPT && !retirement.warned) {
             retirement.warned = true;
             LOG.warn(

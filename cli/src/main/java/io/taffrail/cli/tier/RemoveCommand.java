@@ -63,6 +63,11 @@ final class RemoveCommand implements Callable<Integer> {
             requireSafe(removal, name, reader.location());
             if (!dryRun) {
                 Confirmation.require(streams, "Remove " + name + "?");
+                // A restore may have begun while the question waited.
+                requireSafe(
+                        TierRemoval.plan(reader.store(), reader.contents(), tier),
+                        name,
+                        reader.location());
                 TierRemoval.run(reader.store(), tier, removal.claimed());
             }
             if (output.json()) {

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.internal.v1.TierExtent;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
+import io.taffrail.logstore.LogExport;
+import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
@@ -15,7 +17,9 @@ import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
+import io.taffrail.tier.write.ObjectUpload;
 import io.taffrail.tier.write.RestoredManifest;
+import io.taffrail.tier.write.SegmentUpload;
 import io.taffrail.tier.write.Sweep;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -167,5 +171,36 @@ class IncompleteRestoreTest {
         assertThat(Sweep.partition(uploaded.objects, place, restored)).isEmpty();
 
         assertThat(store.keys()).contains(key);
+
+        TierManifest expired =
+                restored.toBuilder()
+                        .clearNodes()
+                        .setLogStartOffset(restored.getEnd().getOffset())
+                        .build();
+        assertThat(Sweep.partition(uploaded.objects, place, expired)).isEmpty();
+        assertThat(store.keys()).doesNotContain(key);
+    }
+
+    @Test
+    void objectsOfOneUnfinishedUploadAreNoLoss() throws IOException {
+        for (int i = 0; i < 20; i++) {
+            uploaded.append(10_000);
+        }
+        List<LogExport.SegmentFacts> segments = new LogExport(uploaded.log).segments();
+        long end = segments.get(segments.size() - 1).baseOffset();
+        uploaded.log.advanceHighWatermark(end);
+        ObjectUpload.Plan plan =
+                new ObjectUpload.Plan(
+                        uploaded.endOffset(),
+                        end,
+                        uploaded.log.visibility(end).aborted(),
+                        new OffsetAndEpoch(end, uploaded.epoch));
+
+        assertThat(
+                        new SegmentUpload(uploaded.log, plan, true)
+                                .run(uploaded.objects, uploaded::nextName))
+                .hasSizeGreaterThan(2);
+
+        assertThat(survey(uploaded.tier).loss()).isEmpty();
     }
 }

@@ -124,6 +124,16 @@ class TierDeletionTest {
     }
 
     @Test
+    void brokerKeepsAManifestThatReturnsToATierThatWasTakenOver() throws IOException {
+        String manifest = ObjectKey.of(uploaded.manifest).toString();
+        store.delete(manifest);
+        finish(deletion());
+        putBack(List.of(manifest));
+
+        assertThat(finish(deletion())).isEqualTo(State.KEPT);
+    }
+
+    @Test
     void brokerEmptiesAStoreThatIsFull() throws IOException {
         TierDeletion deletion =
                 new TierDeletion(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.bucket;
 
+import io.taffrail.api.internal.v1.TierChunk;
 import io.taffrail.api.internal.v1.TierEnd;
 import io.taffrail.api.internal.v1.TierEpoch;
 import io.taffrail.api.internal.v1.TierExtent;
@@ -156,8 +157,9 @@ public final class PartitionSurvey {
     }
 
     /**
-     * Adds the objects after a manifest, if they prove that a later one is lost. One alone does
-     * not, because data is stored first (S2). But a leader continues only after a commit.
+     * Adds the objects after a manifest, if they prove that a later one is lost. Those of one
+     * upload do not, because data is stored first (S2). But the next upload begins only after a
+     * commit.
      */
     private void addUnnamed(TierManifest manifest) throws StoreException {
         Optional<ObjectName> name =
@@ -176,10 +178,20 @@ public final class PartitionSurvey {
                 later.size() < 2
                         ? List.of()
                         : loose.between(later, manifest.getEnd().getOffset(), Long.MAX_VALUE);
-        if (next.size() >= 2) {
+        if (areOfSeveralUploads(next)) {
             causes.add(0, "its newest manifest is missing, so its true end is unknown");
             continueWith(next);
         }
+    }
+
+    private boolean areOfSeveralUploads(List<TierNode> later) throws StoreException {
+        for (int i = 0; i < later.size() - 1; i++) {
+            if (objects.footer(later.get(i)).getChunksList().stream()
+                    .noneMatch(TierChunk::getContinued)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void continueWith(List<TierNode> next) throws StoreException {

@@ -53,7 +53,13 @@ record DeletionRecord(TierDeletion.State state, SortedMap<String, String> highes
         if (highest.isEmpty()) {
             return key.kind() == ObjectKey.Kind.DATA; // version 1.0.0 may have emptied the tier
         }
-        return hasPassed(ObjectKey.Kind.MANIFEST, key) || hasPassed(ObjectKey.Kind.DATA, key);
+        // No leader writes to a tier that was taken over, which has data but no manifests.
+        boolean hadOnlyData =
+                highest.containsKey(folderOf(ObjectKey.Kind.DATA, key))
+                        && !highest.containsKey(folderOf(ObjectKey.Kind.MANIFEST, key));
+        return hadOnlyData
+                || hasPassed(ObjectKey.Kind.MANIFEST, key)
+                || hasPassed(ObjectKey.Kind.DATA, key);
     }
 
     private boolean hasPassed(ObjectKey.Kind kind, ObjectKey key) {

@@ -99,9 +99,14 @@ public final class ObjectUpload {
                                 LogExport.withoutProducers(endOffset).producers(), false)
                         : new LogExport(log).producersAt(endOffset);
         ByteBuffer snapshot = producers.snapshot();
+        int last = scan.chunks().size() - 1;
         byte[] footer =
                 TierFooter.newBuilder()
                         .addAllChunks(scan.chunks())
+                        .setChunks(
+                                last,
+                                scan.chunks().get(last).toBuilder()
+                                        .setContinued(endOffset < plan.endOffset))
                         .setProducers(Extents.sectionOf(scan.bytes(), snapshot))
                         .build()
                         .toByteArray();

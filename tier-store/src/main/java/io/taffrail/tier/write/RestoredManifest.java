@@ -51,6 +51,10 @@ public final class RestoredManifest {
                         Math.addExact(formerEpoch, EPOCH_MARGIN),
                         0);
         long endOffset = former.getEnd().getOffset();
+        long sweepFrom =
+                source.loss().isPresent()
+                        ? Math.max(endOffset, former.getLogStartOffset() + 1)
+                        : former.getSweepFormerFromOffset();
         Uploaded pointer =
                 objects.put(
                         former.toBuilder()
@@ -58,9 +62,7 @@ public final class RestoredManifest {
                                 .setTopic(topic)
                                 .clearNodes()
                                 .addAllNodes(withoutGaps(objects, former.getNodesList(), name))
-                                .setRestoredWithLoss(
-                                        source.loss().isPresent()
-                                                || Sweep.sparesFormerTiers(former))
+                                .setSweepFormerFromOffset(sweepFrom)
                                 .setMetadataIndex(0)
                                 .setWriteTimeMs(timeMs)
                                 .setRestoredEndOffset(endOffset)

@@ -33,7 +33,10 @@ public final class Sweep {
             PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
         TakeOverMarker.requireNone(objects.store(), tier.tierId(), committed.getTopic().getName());
-        List<TierId> swept = sparesFormerTiers(committed) ? List.of(tier.tierId()) : tier.owned();
+        List<TierId> swept =
+                committed.getLogStartOffset() < committed.getSweepFormerFromOffset()
+                        ? List.of(tier.tierId())
+                        : tier.owned();
         ObjectName limit = ObjectKey.of(committed).name();
         Set<ObjectKey> unseen = needs(objects, committed);
         Set<ObjectKey> needed = Set.copyOf(unseen);
@@ -55,12 +58,6 @@ public final class Sweep {
             }
         }
         return List.copyOf(unseen);
-    }
-
-    /** Returns whether objects that a restore has missed may arrive, and have not expired yet. */
-    static boolean sparesFormerTiers(TierManifest manifest) {
-        return manifest.getRestoredWithLoss()
-                && manifest.getLogStartOffset() <= manifest.getRestoredEndOffset();
     }
 
     /**

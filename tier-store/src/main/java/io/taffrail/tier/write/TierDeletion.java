@@ -6,6 +6,7 @@ import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -38,6 +39,7 @@ public final class TierDeletion {
      */
     private Optional<DeletionRecord> unsaved = Optional.empty();
 
+    private Optional<String> saveFailure = Optional.empty();
     private boolean hasBegun;
 
     /**
@@ -124,6 +126,11 @@ public final class TierDeletion {
         }
     }
 
+    /** Returns why the store lacks the latest record, or empty if it has it. */
+    public Optional<String> saveFailure() {
+        return saveFailure;
+    }
+
     /** Deletes the record, because the cluster forgets the empty tier. */
     public void end() throws StoreException {
         unsaved = Optional.empty();
@@ -154,10 +161,12 @@ public final class TierDeletion {
 
     private void save(DeletionRecord progress) {
         try {
-            store.put(key, Content.of(progress.encode()));
+            RetryingStore.withoutPauses(store).put(key, Content.of(progress.encode()));
+            saveFailure = Optional.empty();
             unsaved = Optional.empty();
         } catch (StoreException e) {
             unsaved = Optional.of(progress);
+            saveFailure = Optional.of(e.getMessage());
         }
     }
 }
