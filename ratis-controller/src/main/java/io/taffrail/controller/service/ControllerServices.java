@@ -107,7 +107,7 @@ public final class ControllerServices implements AutoCloseable {
                                         settings.defaultPartitions(),
                                         settings.defaultReplicationFactor(),
                                         topicIds),
-                                this::describe,
+                                () -> withProblems(report.describe()),
                                 new SoftwareSurvey(quorum::members, connections),
                                 clock),
                         feed);
@@ -184,9 +184,13 @@ public final class ControllerServices implements AutoCloseable {
         return duties.active();
     }
 
-    /** Returns the group, and the problems that only the active controller knows. Any thread. */
+    /** Returns the group and its problems without using the disk. Any thread. */
     public DescribeQuorumResponse describe() {
-        return report.describe().toBuilder()
+        return withProblems(report.fromMemory());
+    }
+
+    private DescribeQuorumResponse withProblems(DescribeQuorumResponse group) {
+        return group.toBuilder()
                 .addAllSharedNodeIds(sessions.sharedNodeIds())
                 .addAllMissingDiskBrokerIds(sessions.missingDiskBrokerIds())
                 .addAllStuckDecommissions(upkeep.stuckDrains())

@@ -23,6 +23,13 @@ final class QuorumReport {
     }
 
     DescribeQuorumResponse describe() {
+        DescribeQuorumResponse.Builder response = fromMemory().toBuilder();
+        quorum.snapshotIndex().ifPresent(response::setSnapshotIndex);
+        return response.build();
+    }
+
+    /** Leaves out the snapshot, for which Ratis may look at the disk. */
+    DescribeQuorumResponse fromMemory() {
         long lastLogIndex = quorum.lastLogIndex();
         DescribeQuorumResponse.Builder response =
                 DescribeQuorumResponse.newBuilder()
@@ -31,7 +38,6 @@ final class QuorumReport {
                         .setLastLogIndex(lastLogIndex)
                         .setCommitIndex(quorum.commitIndex())
                         .setAppliedIndex(quorum.state().image().version().index());
-        quorum.snapshotIndex().ifPresent(response::setSnapshotIndex);
         quorum.members().stream()
                 .sorted(Comparator.comparingInt(peer -> peer.name().nodeId()))
                 .map(peer -> describe(peer, lastLogIndex))
