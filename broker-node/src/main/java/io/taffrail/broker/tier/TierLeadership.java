@@ -67,7 +67,7 @@ public final class TierLeadership {
         this.work = new StoreWork(tier, leaderEpoch, this::step);
         this.entry = new LeaderEntry(tier, log, wanted, work, onAdmission);
         this.cleanup = new Cleanup(tier, work);
-        this.uploads = new Uploads(tier, leaderEpoch, work, wanted, cleanup, () -> ended);
+        this.uploads = new Uploads(tier, leaderEpoch, work, wanted, cleanup);
     }
 
     /** Returns whether the replica may take its role as leader. */
@@ -114,6 +114,7 @@ public final class TierLeadership {
 
     void end() {
         ended = true;
+        uploads.end();
     }
 
     /** Steps if an event or the time asks for it. Called at each tick of the timer. */

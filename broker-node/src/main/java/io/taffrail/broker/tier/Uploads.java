@@ -10,11 +10,10 @@ import io.taffrail.tier.write.SegmentUpload;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * Writes of one leader to the store: data, and then the manifest that names it (S2). Belongs to the
- * timer's thread, but any thread may ask for {@link #failure}.
+ * timer's thread, but any thread may call {@link #failure} and {@link #end}.
  *
  * <p>Failures must not fill the store. So a write that has failed is continued under the same
  * names. Data that cannot be continued is swept before more is sent (S6). For example, manifest 3-7
@@ -27,31 +26,28 @@ final class Uploads {
     private final StoreWork work;
     private final WantedState wanted;
     private final Cleanup cleanup;
-    private final BooleanSupplier hasEnded;
 
     /** Failures of writes with data. A manifest without data does not end their series. */
     private final Trouble dataTrouble;
 
-    private Write unfinished; // null if there is none
+    private volatile boolean ended;
+    private volatile Write unfinished; // null if there is none
     private boolean hasListed;
     private boolean hasLeftovers;
+    private boolean hasRenamed;
 
-    /**
-     * @param hasEnded whether the leader epoch has ended; for any thread
-     */
     Uploads(
             PartitionTier tier,
             int leaderEpoch,
             StoreWork work,
             WantedState wanted,
-            Cleanup cleanup,
-            BooleanSupplier hasEnded) {
+            Cleanup cleanup) {
         this.tier = tier;
         this.leaderEpoch = leaderEpoch;
         this.work = work;
         this.wanted = wanted;
         this.cleanup = cleanup;
-        this.hasEnded = hasEnded;
+
         this.dataTrouble = new Trouble(tier.broker().environment().clock());
         this.hasListed = leaderEpoch == 0; // there was no former leader
     }
@@ -66,6 +62,7 @@ final class Uploads {
             return;
         }
         if (unfinished != null && !unfinished.continuesWith(facts)) {
+            hasRenamed |= unfinished.hasVanished;
             hasLeftovers |= unfinished.data.filter(SegmentUpload::hasBegun).isPresent();
             unfinished = null;
         }
@@ -74,6 +71,7 @@ final class Uploads {
         } else if (waiting.isEmpty() && !needsManifest(facts, committed)) {
             work.trouble().succeeded(); // what has failed is no longer needed
             dataTrouble.succeeded();
+            hasRenamed = false;
         } else if (!hasListed) {
             work.upload(() -> findLeftovers(facts), this::onListed, work.trouble());
         } else {
@@ -121,11 +119,20 @@ final class Uploads {
                 written -> {
                     unfinished = null;
                     hasLeftovers = false;
+                    hasRenamed &= write.data.isEmpty();
                     work.trouble().succeeded();
                     tier.expect(written);
                     wanted.replace(write.facts.state().manifest(), written);
                 },
                 write.data.isPresent() ? dataTrouble : work.trouble());
+    }
+
+    /** Stops the writes after the present object, because the leader epoch has ended. */
+    void end() {
+        ended = true;
+        Optional.ofNullable(unfinished)
+                .flatMap(write -> write.data)
+                .ifPresent(SegmentUpload::cancel);
     }
 
     /** Returns whether a task waits for its next attempt. */
@@ -143,6 +150,7 @@ final class Uploads {
         private final TierFacts facts;
         private final TierManifest previous;
         private final Optional<SegmentUpload> data;
+        private boolean hasVanished;
         private ManifestUpdate update; // null until the data is stored
 
         Write(TierFacts facts, TierManifest previous, Optional<SegmentUpload> data) {
@@ -153,6 +161,12 @@ final class Uploads {
 
         /** Gives up data for a new log start, whose manifest may make room in a full store. */
         boolean continuesWith(TierFacts now) {
+            // The deletion of the tier would take the same name for an object that was put back
+            // (S7).
+            // New names are taken only once, or a store that hides its objects would fill up.
+            if (hasVanished && !hasRenamed) {
+                return false;
+            }
             return now.state().manifest().equals(facts.state().manifest())
                     && (data.isEmpty()
                             || (!data.get().isOutdated()
@@ -161,6 +175,15 @@ final class Uploads {
         }
 
         ManifestUpdate.Written run() throws IOException {
+            try {
+                return attempt();
+            } catch (StoreException e) {
+                hasVanished = e.kind() == StoreException.Kind.MISSING;
+                throw e;
+            }
+        }
+
+        private ManifestUpdate.Written attempt() throws IOException {
             requireLeadership();
             if (hasFailed()) {
                 work.requireOwnTier(facts); // or it would write into the tier of another cluster
@@ -178,7 +201,7 @@ final class Uploads {
         }
 
         private void requireLeadership() throws IOException {
-            if (hasEnded.getAsBoolean()) {
+            if (ended) {
                 throw new IOException("leader epoch " + leaderEpoch + " has ended");
             }
         }

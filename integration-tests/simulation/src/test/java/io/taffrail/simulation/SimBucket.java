@@ -16,6 +16,7 @@ final class SimBucket extends ForwardingStore {
     private final Listener listener;
     private final List<Map.Entry<String, byte[]>> heldPuts = new ArrayList<>();
     private boolean holdsPuts;
+    private Predicate<String> isDropped = key -> false;
     private Predicate<String> isUnreadable = key -> false;
     private Predicate<String> losesAnswer = key -> false;
     private boolean damages;
@@ -65,6 +66,11 @@ final class SimBucket extends ForwardingStore {
         if (fails) {
             throw new StoreException(StoreException.Kind.UNAVAILABLE, "the request has failed");
         }
+    }
+
+    /** Sets the keys whose PUTs succeed and leave nothing, as if they were deleted at once. */
+    void dropPuts(Predicate<String> keys) {
+        isDropped = keys;
     }
 
     void down(boolean down) {
@@ -124,6 +130,9 @@ final class SimBucket extends ForwardingStore {
 
     @Override
     public void put(String key, Content content) throws StoreException {
+        if (isDropped.test(key)) {
+            return;
+        }
         if (holdsPuts) {
             heldPuts.add(Map.entry(key, bytesOf(content)));
             throw new StoreException(StoreException.Kind.UNAVAILABLE, "the PUT has timed out");

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.testsupport.SimulatedStore.Request;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -124,6 +125,20 @@ final class TierRequestsTest {
         bucket.refuseReads(key -> false);
         cluster.runFor(ROUND);
         assertAllIsUploadedWithoutGarbage();
+    }
+
+    @Test
+    void anObjectThatVanishesGetsOneNewName() {
+        start(-1);
+        List<String> sent = new ArrayList<>();
+        bucket.dropPuts(key -> key.endsWith(".data") && sent.add(key));
+        writeSegment();
+        cluster.runFor(ROUND);
+
+        assertThat(sent)
+                .hasSizeGreaterThan(3)
+                .containsOnlyOnce(sent.get(0))
+                .containsOnly(sent.get(0), sent.get(1));
     }
 
     @Test

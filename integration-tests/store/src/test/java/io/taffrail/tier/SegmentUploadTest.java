@@ -93,6 +93,32 @@ class SegmentUploadTest {
     }
 
     @Test
+    void aCancelledUploadEndsAfterItsPresentObject() throws IOException {
+        SegmentUpload upload = upload();
+
+        assertThatThrownBy(
+                        () ->
+                                upload.run(
+                                        uploaded.objects,
+                                        () -> {
+                                            upload.cancel();
+                                            return uploaded.nextName();
+                                        }))
+                .hasMessageContaining("cancelled");
+        assertThat(uploaded.store.keys()).hasSize(1);
+    }
+
+    @Test
+    void aFailedScanOutdatesAnUpload() throws IOException {
+        SegmentUpload upload = upload();
+        uploaded.log.advanceLogStart(uploaded.log.highWatermark());
+
+        assertThatThrownBy(() -> upload.run(uploaded.objects, uploaded::nextName))
+                .isInstanceOf(IOException.class);
+        assertThat(upload.isOutdated()).isTrue();
+    }
+
+    @Test
     void anotherLimitOutdatesAnUpload() throws IOException {
         SegmentUpload upload = upload();
         assertThat(upload.isOutdated()).isFalse();

@@ -15,15 +15,19 @@ import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Choice of an HTTP proxy, by Java's properties and then by the usual variables. Thread-safe. It
  * resolves no names.
  */
 final class Proxies {
+    private static final Logger LOG = LoggerFactory.getLogger(Proxies.class);
     private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])";
     private static final Pattern ADDRESS =
             Pattern.compile(OCTET + "(\\." + OCTET + "){3}|[0-9a-f]*:[0-9a-f:.]+");
@@ -38,13 +42,14 @@ final class Proxies {
     }
 
     private final Map<String, String> variables;
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     Proxies(Map<String, String> variables) {
         this.variables = variables;
     }
 
     /** Returns the proxy for a URL, or empty for a direct connection. */
-    Optional<Server> of(URI target) throws StoreException {
+    Optional<Server> of(URI target) {
         for (Proxy proxy : ProxySelector.getDefault().select(target)) {
             if (proxy.type() == Proxy.Type.HTTP
                     && proxy.address() instanceof InetSocketAddress address) {
@@ -59,8 +64,7 @@ final class Proxies {
             return Optional.empty();
         }
         // A proxy on another machine cannot reach a store on this one's loopback address.
-        return Optional.of(parse(name))
-                .filter(proxy -> isLoopback(proxy.host) || !isLoopback(target.getHost()));
+        return parse(name).filter(proxy -> isLoopback(proxy.host) || !isLoopback(target.getHost()));
     }
 
     private String variable(String name) {
@@ -68,26 +72,28 @@ final class Proxies {
         return (small.isBlank() ? variables.getOrDefault(name, "") : small).strip();
     }
 
-    private Server parse(String name) throws StoreException {
+    private Optional<Server> parse(String name) {
         String text = variable(name);
         try {
             URI url = new URI(text.contains("://") ? text : "http://" + text);
             if ("http".equalsIgnoreCase(url.getScheme())
                     && url.getHost() != null
                     && url.getPort() <= 65_535) {
-                return new Server(
-                        url.getHost(),
-                        HttpConnection.portOf(url),
-                        Optional.ofNullable(url.getUserInfo()).map(Proxies::basic));
+                return Optional.of(
+                        new Server(
+                                url.getHost(),
+                                HttpConnection.portOf(url),
+                                Optional.ofNullable(url.getUserInfo()).map(Proxies::basic)));
             }
         } catch (URISyntaxException e) {
             // Its message would show the password.
         }
-        throw new StoreException(
-                StoreException.Kind.REFUSED,
-                "cannot use the proxy in "
-                        + name
-                        + ": write it as http://[user:password@]host:port, or add the store's host to NO_PROXY");
+        if (!hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "{} is ignored for the object store, which is reached directly. Write it as http://[user:password@]host:port, or add the store's host to NO_PROXY",
+                    name);
+        }
+        return Optional.empty();
     }
 
     private static String basic(String user) {

@@ -34,6 +34,7 @@ final class S3Connector implements AutoCloseable {
     private volatile S3Transport transport;
     private volatile S3Client client;
     private volatile boolean closed;
+    private volatile boolean hasHadKeys;
 
     S3Connector(
             StoreSettings settings,
@@ -91,8 +92,18 @@ final class S3Connector implements AutoCloseable {
 
     private AwsCredentials resolve(AwsCredentialsProvider source) {
         try {
-            return source.resolveCredentials();
+            AwsCredentials found = source.resolveCredentials();
+            hasHadKeys = true;
+            return found;
         } catch (RuntimeException e) {
+            // A network error at the first request usually means that the machine has no role.
+            if (hasHadKeys || S3Failures.isOverload(e)) {
+                throw new UncheckedIOException(
+                        failure(
+                                Kind.UNAVAILABLE,
+                                "the source of the keys fails. Check it if this lasts",
+                                e));
+            }
             throw new UncheckedIOException(
                     refused(
                             "no keys were found. Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or give the pod or machine a role",
@@ -132,8 +143,12 @@ final class S3Connector implements AutoCloseable {
     }
 
     private StoreException refused(String advice, Exception cause) {
+        return failure(Kind.REFUSED, advice, cause);
+    }
+
+    private StoreException failure(Kind kind, String advice, Exception cause) {
         return new StoreException(
-                Kind.REFUSED,
+                kind,
                 "cannot use %s: %s (%s)"
                         .formatted(settings.location(), advice, S3Failures.reasonOf(cause)),
                 cause);

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /**
@@ -244,6 +245,13 @@ final class S3Failures {
             }
         }
         return plain(text.toString());
+    }
+
+    /** Returns whether a service, such as STS, has throttled a request or failed on its side. */
+    static boolean isOverload(Throwable failure) {
+        return find(failure, SdkServiceException.class)
+                .filter(answer -> answer.statusCode() >= 500 || answer.isThrottlingException())
+                .isPresent();
     }
 
     /** Returns a foreign text as one short line. */

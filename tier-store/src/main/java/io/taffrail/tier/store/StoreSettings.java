@@ -4,7 +4,6 @@ package io.taffrail.tier.store;
 import io.taffrail.logstore.files.FileSystem;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.URL;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.write;
 
+import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.tier.bucket.PartitionObjects;
@@ -22,6 +23,8 @@ public final class SegmentUpload {
     private final boolean isUrgent;
     private final long objectBytes;
     private final List<ObjectUpload> begun = new ArrayList<>();
+    private boolean needsNewPlan;
+    private volatile boolean isCancelled;
 
     /**
      * @param isUrgent whether to work without pauses, which delays producers on a busy machine
@@ -46,6 +49,9 @@ public final class SegmentUpload {
             throws IOException {
         List<ObjectUpload.Stored> stored = new ArrayList<>();
         for (long next = plan.fromOffset(); next < plan.endOffset(); ) {
+            if (isCancelled) {
+                throw new IOException("the upload of " + log.partition() + " was cancelled");
+            }
             if (stored.size() == begun.size()) {
                 begun.add(scanFrom(next, objects, names.get()));
             }
@@ -60,7 +66,18 @@ public final class SegmentUpload {
             throws IOException {
         ObjectUpload.Plan rest =
                 new ObjectUpload.Plan(offset, plan.endOffset(), plan.aborted(), plan.committed());
-        return ObjectUpload.scan(log, rest, objectBytes, isUrgent, objects, name);
+        try {
+            return ObjectUpload.scan(log, rest, objectBytes, isUrgent, objects, name);
+        } catch (IOException e) {
+            // Lasting damage must not send the earlier objects again and again.
+            needsNewPlan = !hasBegun() || e instanceof SliceRevokedException;
+            throw e;
+        }
+    }
+
+    /** Lets the upload fail before its next object. For any thread. */
+    public void cancel() {
+        isCancelled = true;
     }
 
     /** Returns whether the store may have some of the objects. */
@@ -70,7 +87,8 @@ public final class SegmentUpload {
 
     /** Returns whether another attempt is useless, because the log or its settings have changed. */
     public boolean isOutdated() {
-        return objectBytes != objectBytesOf(log)
+        return needsNewPlan
+                || objectBytes != objectBytesOf(log)
                 || begun.stream().anyMatch(ObjectUpload::hasLostEntries);
     }
 }

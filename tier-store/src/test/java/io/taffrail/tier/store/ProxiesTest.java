@@ -2,13 +2,16 @@
 package io.taffrail.tier.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.net.URI;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests the choice of a proxy. Nothing connects. */
 final class ProxiesTest {
@@ -31,7 +34,7 @@ final class ProxiesTest {
                 "https://[2001:db8::1] | 2001:db8::/32 | false",
                 "https://localhost | '' | false"
             })
-    void followsNoProxy(URI target, String exempt, boolean isProxied) throws StoreException {
+    void followsNoProxy(URI target, String exempt, boolean isProxied) {
         assertThat(
                         new Proxies(Map.of("HTTPS_PROXY", "proxy.test:3128", "no_proxy", exempt))
                                 .of(target)
@@ -46,12 +49,23 @@ final class ProxiesTest {
                 "https://proxy.test",
                 "http://u:hunter2 @proxy.test"
             })
-    void namesAVariableThatCannotWork(String url) {
-        assertThatThrownBy(
-                        () ->
-                                new Proxies(Map.of("HTTPS_PROXY", url))
-                                        .of(URI.create("https://s3.test")))
-                .hasMessageContaining("HTTPS_PROXY")
-                .hasMessageNotContaining("hunter2");
+    void warnsOnceOfAVariableThatCannotWork(String url) {
+        Logger logger = (Logger) LoggerFactory.getLogger(Proxies.class);
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        Proxies proxies = new Proxies(Map.of("HTTPS_PROXY", url));
+        try {
+            assertThat(proxies.of(URI.create("https://a.test"))).isEmpty();
+            assertThat(proxies.of(URI.create("https://b.test"))).isEmpty();
+        } finally {
+            logger.detachAppender(lines);
+        }
+
+        assertThat(lines.list)
+                .singleElement()
+                .asString()
+                .contains("HTTPS_PROXY")
+                .doesNotContain("hunter2");
     }
 }

@@ -40,6 +40,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.assertj.core.api.AbstractThrowableAssert;
@@ -53,6 +54,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
+import software.amazon.awssdk.core.exception.SdkServiceException;
 
 /** Tests of answers that a sound server does not give. Endpoint, region and keys are explicit. */
 @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
@@ -453,6 +455,29 @@ final class S3StoreTest {
             }
         }
         assertThat(connections).hasSize(parallel);
+    }
+
+    @Test
+    void reportsATransientFailureOfTheKeysAsUnavailable() throws StoreException {
+        script = exchange -> send(exchange, 204, "");
+        AtomicReference<RuntimeException> failure =
+                new AtomicReference<>(SdkServiceException.builder().statusCode(503).build());
+        AwsCredentialsProvider keys =
+                () -> {
+                    if (failure.get() != null) {
+                        throw failure.get();
+                    }
+                    return KEYS.resolveCredentials();
+                };
+
+        try (ObjectStore renewing = store(Optional.empty(), keys, PATIENT)) {
+            assertFails(Kind.UNAVAILABLE, () -> renewing.delete("a"));
+            failure.set(null);
+            renewing.delete("a");
+            failure.set(new IllegalStateException("timed out"));
+            assertFails(Kind.UNAVAILABLE, () -> renewing.delete("a"))
+                    .hasMessageContaining("timed out");
+        }
     }
 
     @Test
