@@ -69,7 +69,10 @@ func (c *Client) DescribeTopic(ctx context.Context, topic string) (*pb.TopicDesc
 func (c *Client) CreateQueue(ctx context.Context, queue string, settings *pb.QueueSettings, start Start) error {
 	c.connection.doubts.ofStart(start)
 	request := &pb.PutQueueRequest{Queue: queue, Settings: settings, Start: start.proto(), Mode: pb.PutMode_PUT_MODE_CREATE}
-	_, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.PutQueue, request)
+	response, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.PutQueue, request)
+	if warning := response.GetWarning(); warning != "" {
+		c.logger.Warn("taffrail: "+warning, "queue", queue)
+	}
 	return err
 }
 

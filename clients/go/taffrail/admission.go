@@ -33,9 +33,10 @@ var errInCallback = errors.New("taffrail: a delivery callback must not wait for 
 
 // send buffers one record.
 func (p *producer) send(ctx context.Context, s *submission, r *Record) error {
-	if err := r.checkPartition(); err != nil {
+	if err := r.checkPartition(s.topic); err != nil {
 		return err
 	}
+	p.connection.doubts.ofPartition(r)
 	s.pinned, s.partition = r.Pinned, r.Partition
 	return p.submit(ctx, s, []Record{*r})
 }

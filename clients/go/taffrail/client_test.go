@@ -71,7 +71,7 @@ func TestWrongUseFailsWithoutABroker(t *testing.T) {
 			expectMessage(t, err, want)
 		}
 	}
-	expectError(t, client.SendAsync(ctx, "t", Record{Topic: "forwarded", Partition: 1, AppendTime: time.Now()}, nil), nil)
+	expectError(t, client.SendAsync(ctx, "t", Record{Topic: "forwarded", Partition: 1}, nil), nil)
 }
 
 func TestRecordsForAnUndescribedTopicAreBoundedAndTheirLossIsLogged(t *testing.T) {

@@ -105,6 +105,12 @@ func (d *doubts) ofReading(options ReadOptions) {
 	}
 }
 
+func (d *doubts) ofPartition(r *Record) {
+	if r.hasUnusedPartition() {
+		d.warn("Record.Partition", "is %d, but is ignored without Pinned: true", r.Partition)
+	}
+}
+
 func (d *doubts) ofRecord(topic string, r *Record) {
 	if !r.wasRead() {
 		if r.Topic != "" && r.Topic != topic {
@@ -114,7 +120,7 @@ func (d *doubts) ofRecord(topic string, r *Record) {
 			d.warn("Record.Offset", "and LeaderEpoch are ignored; to store a record only at an offset, use AppendAt")
 		}
 	}
-	if ms := r.Timestamp.UnixMilli(); ms > 0 && !isUsualTime(ms) {
+	if ms := r.Timestamp.UnixMilli(); ms > 0 && !r.wasRead() && !isUsualTime(ms) {
 		d.warn("Record.Timestamp", "is %v: check the unit from which it was computed", time.UnixMilli(ms).UTC())
 	}
 	for _, header := range r.Headers {
@@ -130,6 +136,6 @@ func (d *doubts) ofDueTime(header Header) {
 			d.warn("Record.Headers", "has %s, which delays no task: use WithDeliverAt", header.Key)
 		}
 	} else if ms, err := strconv.ParseUint(string(header.Value), 10, 63); err != nil || (ms != 0 && !isUsualTime(int64(ms))) {
-		d.warn("Record.Headers", "has %s: %.40q, which is not in milliseconds since 1970; pass the due time to WithDeliverAt", deliverAtHeader, string(header.Value))
+		d.warn("Record.Headers", "has %s: %.40q, which is not in milliseconds since 1970: check the unit", deliverAtHeader, string(header.Value))
 	}
 }

@@ -101,6 +101,8 @@ func TestAnErrorOrAWarningNamesEachWrongOption(t *testing.T) {
 		{"Record.Partition", send(Record{Topic: topic, Partition: 3}), "error.*needs Pinned"},
 		{"Record.Partition", send(Record{Topic: "read", Partition: 3, Offset: 5, AppendTime: time.Now()}), "^$"},
 		{"Record.Partition", said(errorOf(client.Append(ctx, topic, 0, Record{Partition: 3}))), "WARN.*Partition"},
+		{"Record.Partition", send(Record{Topic: topic, Partition: -1}), "WARN.*Pinned"},
+		{"Record.Partition", send(Record{Topic: "copied", Partition: 3}), "WARN.*Pinned"},
 		{"Record.Pinned", send(Record{Partition: -1, Pinned: true}), "error.*partition -1"},
 		{"Record.Topic", send(Record{Topic: "other"}), "WARN.*Topic"},
 		{"Record.Offset", send(Record{Offset: 5}), "WARN.*Offset"},

@@ -51,9 +51,12 @@ func (r Record) WithDeliverAt(due time.Time) Record {
 // wasRead does not go by Topic, which users of Kafka's clients set in new records.
 func (r *Record) wasRead() bool { return r.Topic != "" && !r.AppendTime.IsZero() }
 
-// checkPartition accepts a record that was read and is forwarded as it is.
-func (r *Record) checkPartition() error {
-	if !r.Pinned && r.Partition != 0 && !r.wasRead() {
+func (r *Record) hasUnusedPartition() bool { return !r.Pinned && r.Partition != 0 && !r.wasRead() }
+
+// checkPartition refuses a Partition that was surely meant as the destination. Released programs
+// also send partial copies of records that they read, and Kafka's -1 for "any". Those get a warning.
+func (r *Record) checkPartition(topic string) error {
+	if r.hasUnusedPartition() && (r.Topic == "" || (r.Topic == topic && r.Partition > 0 && r.Offset == 0)) {
 		return fmt.Errorf("taffrail: the record has Partition %d, which needs Pinned: true", r.Partition)
 	}
 	return nil

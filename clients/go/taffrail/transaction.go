@@ -88,9 +88,10 @@ func (t *Transaction) add(topic string, r *Record) error {
 		t.trace = sampledTrace(r.Headers)
 	}
 	size, err := r.size()
-	if err = cmp.Or(err, r.checkPartition()); err != nil {
+	if err = cmp.Or(err, r.checkPartition(topic)); err != nil {
 		return err
 	}
+	t.doubts.ofPartition(r)
 	if t.size += size; t.size > maxMessageBytes { // no broker accepts more
 		return tooLarge(map[string]string{"limit": strconv.Itoa(maxMessageBytes)})
 	}

@@ -450,11 +450,12 @@ export class Client implements AsyncDisposable {
     });
     const { putQueue } = QueueService.method;
     try {
-      await this.call(
+      const { warning } = await this.call(
         putQueue,
         { queue, settings, start: startPosition(start), mode: PutMode.CREATE },
         { signal },
       );
+      if (warning) this.#log.warn(warning);
     } catch (error) {
       if (!existOk || !(error instanceof TaffrailError) || error.reason !== "INVALID_CONFIG") throw error;
       // This passes if the queue exists, and differs only in what an operator can alter.

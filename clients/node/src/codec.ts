@@ -61,7 +61,8 @@ function headersOf(record: NewRecord, log: Log): Prepared["headers"] {
   if (typeof given !== "object")
     throw new TypeError(`headers must be an object or a list, but found ${typeof given}`);
   const headers = (Symbol.iterator in given ? [...given] : Object.entries(given)).map(toHeader);
-  if (record.deliverAt !== undefined) return withDueTime(headers, record.deliverAt);
+  if (record.deliverAt !== undefined && record.deliverAt !== null)
+    return withDueTime(headers, record.deliverAt);
   for (const header of headers) checkDueTime(header, log);
   return headers;
 }
@@ -74,10 +75,10 @@ export function prepare(record: NewRecord, log: Log): Prepared {
   if (!Number.isInteger(timeMs) || timeMs < 0 || timeMs > 2 ** 51) {
     throw new RangeError(`timestampMs must be milliseconds since 1970, but is ${timeMs}`);
   }
-  if (timeMs !== 0 && timeMs === record.timestampMs && !isUsualTime(timeMs))
+  if (timeMs !== 0 && timeMs === record.timestampMs && !isUsualTime(timeMs) && !("offset" in record))
     log.once("timestampMs is far from the present: it counts as milliseconds since 1970");
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  if (!record.headers && record.deliverAt === undefined)
+  if (!record.headers && (record.deliverAt ?? null) === null)
     return { key, value, headers: NO_HEADERS, timeMs, size };
   const headers = headersOf(record, log);
   headers.forEach(([name, data]) => (size += HEADER_OVERHEAD_BYTES + name.length + data.length));

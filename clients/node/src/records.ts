@@ -13,7 +13,7 @@ export interface NewRecord {
   /** Default: the present. */
   timestampMs?: number;
   /** Time before which no work queue delivers the record. Consumers get it at once. */
-  deliverAt?: Date;
+  deliverAt?: Date | null;
 }
 
 /** Record that was read. Its key and value keep their whole batch in memory. */

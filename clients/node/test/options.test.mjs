@@ -186,6 +186,7 @@ test("deliverAt and existOk take effect", { skip: !node }, async (t) => {
   await client.createTopic(topic, { partitions: 1, existOk: true });
   await client.createQueue(topic, topic, { maxOpen: 7, existOk: true });
   await client.send(topic, { value: "v", headers: { [DUE]: "0" }, deliverAt: new Date(SECONDS * 1_000) });
+  await client.send(topic, { value: "v", deliverAt: null });
   const headers = [];
   for await (const record of client.read(topic, { untilEnd: true })) headers.push(...record.headers);
   assert.deepEqual([headers.join(), log], [`${DUE},${SECONDS}000`, []]);

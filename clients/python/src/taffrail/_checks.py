@@ -26,7 +26,8 @@ def seconds(name: str, value: object, zero: bool = True) -> float:
     if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
         raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
     # 5000 and 30000 are usual in milliseconds. Long times in seconds are like 1800 and 86400.
-    if 1_000 <= float(value) < 1e6 and float(value) % 500 == 0:
+    # The "seconds" of RetryLater are often computed, so they can be any number.
+    if name != "seconds" and 1_000 <= float(value) < 1e6 and float(value) % 500 == 0:
         _doubts.warn(name, "is %s, which counts as seconds, not as milliseconds", value)
     return float(value)
 

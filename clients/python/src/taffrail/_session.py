@@ -224,7 +224,8 @@ class Session:
         exist_ok = _checks.flag("exist_ok", exist_ok)
         request = _creation.queue_request(queue, topic, start, options)
         try:
-            yield from self._call(request, True)
+            if warning := (yield from self._call(request, True)).warning:
+                LOG.warning("%s", warning)
         except TaffrailError as error:
             if not exist_ok or error.reason != "INVALID_CONFIG":
                 raise

@@ -48,6 +48,7 @@ import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.WriterListing;
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
@@ -363,7 +364,11 @@ public final class RemoteAdmin implements Admin {
     public CompletableFuture<QueueSettings> createQueue(
             String queue, QueueSettings settings, StartFrom start) {
         return queues.create(queue, settings, start, false)
-                .thenApply(reply -> reply.value().settings());
+                .thenApply(
+                        reply -> {
+                            reply.value().warning().ifPresent(HealthLog.LOG::warn);
+                            return reply.value().settings();
+                        });
     }
 
     @Override
