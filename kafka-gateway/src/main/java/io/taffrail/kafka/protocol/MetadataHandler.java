@@ -38,7 +38,6 @@ final class MetadataHandler {
 
     private static final Logger LOG = LoggerFactory.getLogger(MetadataHandler.class);
     private static final RateLimiter HINTS = RateLimiter.create(1.0 / 600);
-
     private static final RateLimiter INTERNAL_HINTS = RateLimiter.create(1.0 / 600);
 
     private MetadataHandler() {}

@@ -38,7 +38,6 @@ final class SaslHandshakeHandler {
         if (!call.session.services.requiresSasl()) {
             return Errors.ILLEGAL_SASL_STATE;
         }
-
         return MECHANISMS.contains(request.mechanism())
                 ? Errors.NONE
                 : Errors.UNSUPPORTED_SASL_MECHANISM;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.server;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;
@@ -25,9 +26,13 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Server socket, with its connections. Thread-safe. */
 public final class Listener implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);
     private static final int DRAIN_S = 5;
 
     /**
@@ -129,6 +134,11 @@ public final class Listener implements AutoCloseable {
 
     private void serveOnceReady(Channel channel, int patienceMs) {
         if (!channel.isOpen() || patienceMs <= 0) {
+            if (channel.isOpen() && LOG_LINES.tryAcquire()) {
+                LOG.warn(
+                        "closed the connection of the Kafka client at {}, because this broker has not joined the cluster yet. Its /readyz says what it waits for",
+                        channel.remoteAddress());
+            }
             var unused = channel.close();
             connections.release();
         } else if (isReady.getAsBoolean()) {
