@@ -68,7 +68,7 @@ final class ConfigurationPage {
     private static final String TOPICS =
             """
             A topic's own setting applies first, then the cluster's default under `topic.`, then the built-in default. Controllers and brokers
-            read these defaults, so set the same ones on every node. Values are plain numbers here. `taffrail topic create` and `topic alter`
+            read these defaults, so set the same ones on every node. Values are plain numbers here. Commands and calls that create or alter a topic
             also accept units, as in `retention.ms=7d` and `segment.bytes=512MiB`.
             """;
 
