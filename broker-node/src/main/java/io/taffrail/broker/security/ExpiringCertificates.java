@@ -2,6 +2,7 @@
 package io.taffrail.broker.security;
 
 import com.google.common.base.Ascii;
+import com.google.common.collect.Comparators;
 import io.taffrail.model.Clock;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
@@ -22,9 +23,6 @@ final class ExpiringCertificates {
     private static final int MAX_SUBJECTS = 1_000;
     private static final int SUBJECT_CHARACTERS = 200;
     private static final Duration NOTICE = Duration.ofDays(14);
-
-    /** Lifetime of certificates that machines renew all the time. Only their last fifth counts. */
-    private static final Duration SHORT_LIFE = Duration.ofHours(25);
 
     /** Time for which a subject counts after its last connection, which covers daily jobs. */
     private static final Duration MEMORY = Duration.ofHours(25);
@@ -58,8 +56,8 @@ final class ExpiringCertificates {
 
     synchronized void onUse(String subject, Instant validFrom, Instant expiry) {
         Instant now = Instant.ofEpochMilli(clock.wallMs());
-        Duration life = Duration.between(validFrom, expiry);
-        Duration notice = life.compareTo(SHORT_LIFE) > 0 ? NOTICE : life.dividedBy(5);
+        // Machines renew a short-lived certificate before its last fifth.
+        Duration notice = Comparators.min(NOTICE, Duration.between(validFrom, expiry).dividedBy(5));
         if (now.plus(notice).isBefore(expiry)) {
             subjects.computeIfPresent(
                     subject, (same, use) -> new Use(use.last, MEMORY_AFTER_RENEWAL));

@@ -43,6 +43,8 @@ final class IssuerKeys implements AutoCloseable {
     private final SecurityConfig.Tokens config;
     private final Clock clock;
     private final RateLimit fetches;
+    private final TimedReader files =
+            new TimedReader("the files of the jwt settings", TimedReader.PATIENCE);
     private final ExecutorService fetcher =
             Executors.newSingleThreadExecutor(
                     new ThreadFactoryBuilder().setNameFormat("jwt-keys").setDaemon(true).build());
@@ -142,8 +144,8 @@ final class IssuerKeys implements AutoCloseable {
     private JWKSet fetch() throws IOException {
         String text =
                 isFile(config)
-                        ? SecretFile.text(Path.of(config.keys()))
-                        : document(config).read(PATIENCE, MAX_BYTES);
+                        ? files.read(() -> SecretFile.text(Path.of(config.keys())))
+                        : files.read(() -> document(config)).read(PATIENCE, MAX_BYTES);
         try {
             return parse(text);
         } catch (ParseException e) {

@@ -50,6 +50,7 @@ public final class NodeSecurity implements AutoCloseable {
     private final String host;
     private final Clock clock;
     private final Reloading<NodeTls> tls;
+    private final TimedReader tlsFiles = new TimedReader("the TLS files", TimedReader.PATIENCE);
     private final Authenticator authenticator;
     private final Accounts accounts;
     private final AuditLog audit;
@@ -141,7 +142,7 @@ public final class NodeSecurity implements AutoCloseable {
 
     private void reload() {
         try {
-            if (tls.refresh(this::checkRenewal)) {
+            if (tlsFiles.read(() -> tls.refresh(this::checkRenewal))) {
                 LOG.info(
                         "new connections use the changed TLS files; the certificate expires at {}",
                         tls.get().expiry());

@@ -23,7 +23,15 @@ class ExpiringCertificatesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1000, 337, 0", "1000, 335, 1", "12, 12, 0", "20, 4, 1"})
+    @CsvSource({
+        "2000, 337, 0",
+        "2000, 335, 1",
+        "0, 72, 0",
+        "480, 240, 0",
+        "600, 120, 1",
+        "12, 12, 0",
+        "20, 4, 1"
+    })
     void countsTheLastTwoWeeksOrTheEndOfAShortLife(int ageHours, int hoursLeft, int count) {
         connect("a", ageHours, hoursLeft);
 
