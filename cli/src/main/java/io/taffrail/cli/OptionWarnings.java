@@ -43,12 +43,9 @@ final class OptionWarnings {
                     beside("produce", "--key-separator", "--message"),
                     new Rule(
                             "produce",
-                            "--header",
-                            (given, name) ->
-                                    given.value(name)
-                                            .matches(
-                                                    "(?s).*[\\[ ]taffrail-deliver-at=(?!(0|[0-9]{12,13})[,\\]]).*"),
-                            "taffrail-deliver-at must be milliseconds since 1970, or a queue cannot deliver the record at that time"),
+                            "--key-type",
+                            (given, name) -> given.has("--message") && given.has("--key-separator"),
+                            "has no effect, because --message has a key only with --key"),
                     new Rule(
                             "produce",
                             "--key-type",

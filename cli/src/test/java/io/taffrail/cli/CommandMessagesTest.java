@@ -26,7 +26,7 @@ class CommandMessagesTest {
                     | group describe --group g | Write GROUP without --group
                     | produce t hello | write --message
                     | --profile a version --profile b | --profile is given before and after
-                    | produce t | stored 2 records, 3 bytes of input
+                    | produce t | stored 2 records, 3 bytes, in
                     produce t | bench consume --topic t --records 1 -o json | "records":"1"
                     | bench produce --topic t --records 1 --partitions 2 | --partitions has no effect
                     | topic create t --if-not-exists --partitions 2 | --partitions has no effect

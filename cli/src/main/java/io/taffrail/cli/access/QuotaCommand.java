@@ -29,12 +29,10 @@ import picocli.CommandLine.Spec;
         description = "Show and change the rates that each principal may use on each broker.")
 public final class QuotaCommand {
     private final Streams streams;
-
     private final AccessChanges changes;
 
     public QuotaCommand(Streams streams, Connection connection) {
         this.streams = streams;
-
         this.changes = new AccessChanges(streams, connection);
     }
 

@@ -124,21 +124,13 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
-    private void warnOfUnusedSettings(
-            Wanted wanted, Map<String, TopicDescription> topics, Set<String> queues) {
+    private void warnOfUnusedSettings(Wanted wanted, Map<String, TopicDescription> topics) {
         for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
             Map<String, String> given = new LinkedHashMap<>();
             topic.value().config().forEach((key, value) -> given.put(key, value.value()));
             TopicWarnings.ofSettings(
                             topic.value().name(), given, topics.get(topic.value().name()).configs())
                     .forEach(text -> warnAt(topic.line(), text));
-        }
-        for (Wanted.At<Wanted.Queue> queue : wanted.queues()) {
-            if (queues.contains(queue.value().name()) && queue.value().start().isPresent()) {
-                warnAt(
-                        queue.line(),
-                        "from has no effect, because the queue exists. 'taffrail queue reset' moves it");
-            }
         }
     }
 
@@ -178,7 +170,7 @@ public final class ApplyCommand implements Callable<Integer> {
         Map<Change, Forecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());
         QueueCheck.check(wanted, topics, queues);
-        warnOfUnusedSettings(wanted, topics, queues.keySet());
+        warnOfUnusedSettings(wanted, topics);
         if (namesAccess) {
             Enforcement.warnings(
                             RemoteAdmin.of(admin),

@@ -116,10 +116,7 @@ final class AppendLines {
         streams.err().println(outcome.durable.summary(nanos));
         remarks.forEach(streams.err()::println);
         if (linesWithoutKey > 0 && outcome.failure.isEmpty()) {
-            streams.err()
-                    .println(
-                            "lines without a key, because they contain no separator: "
-                                    + linesWithoutKey);
+            streams.err().println(LineReader.remarkOnMissingKeys(linesWithoutKey));
         }
         if (outcome.failure.isPresent()) {
             throw new CommandFailedException(

@@ -199,8 +199,8 @@ public final class ConsumeCommand implements Callable<Integer> {
         Map<PartitionRef, Long> ends = ends(client, partitions(client));
         if ((from != null || tail != null) && hasPosition(client)) {
             streams.err()
-                    .warn(
-                            "%s has no effect, because the group has read this topic before. Move it with 'taffrail group reset'"
+                    .println(
+                            "the group continues at its position: %s applies only to its first start. 'taffrail group reset' moves it"
                                     .formatted(from != null ? "--from" : "--tail"));
         }
         Predicate<GroupConsumer> atEnd =

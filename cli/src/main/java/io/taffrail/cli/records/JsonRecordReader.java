@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /**
  * Reader of a record as {@link JsonFormat} and {@code log cat} write it. Refuses unknown fields,
@@ -48,15 +49,19 @@ final class JsonRecordReader {
     private static final Set<String> OF_EXPORTS =
             Set.of("leaderEpoch", "leader_epoch", "appendTimeMs", "append_time_ms");
 
+    /** Words and numbers. Some, such as "paid", are valid base64, but seldom decode to text. */
+    private static final Pattern WORD = Pattern.compile("[A-Za-z][a-z0-9]*|[A-Z]+|[0-9]+");
+
+    private static final Pattern HEX = Pattern.compile("[0-9a-f]{8,}");
+
     private final String topic;
     private final RecordTypes types;
     private final Consumer<String> warnings;
-    private final Set<String> warned = new HashSet<>();
 
     /** Warnings about the current object, which count only if it is no export. */
     private final Set<String> doubts = new LinkedHashSet<>();
 
-    /** Creates a reader for one thread, which gives each warning once. */
+    /** Creates a reader for one thread. */
     JsonRecordReader(String topic, RecordTypes types, Consumer<String> warnings) {
         this.topic = topic;
         this.types = types;
@@ -131,11 +136,14 @@ final class JsonRecordReader {
             doubts.add("a record has both timestampMs and timestamp_ms: only the last one counts");
         }
         boolean exported = !Collections.disjoint(seen, OF_EXPORTS);
+        boolean needsForm = exported || (seen.contains("partition") && seen.contains("offset"));
+        key.doubt().ifPresent(doubts::add);
+        value.doubt().ifPresent(doubts::add);
         ProducerRecord record =
-                ProducerRecord.of(topic, key.stored(exported), value.stored(exported))
+                ProducerRecord.of(topic, key.stored(needsForm), value.stored(needsForm))
                         .withHeaders(headers);
         if (!exported) {
-            doubts.stream().filter(warned::add).forEach(warnings);
+            doubts.forEach(warnings);
         }
         return timestampMs.isPresent() ? record.withTimestampMs(timestampMs.getAsLong()) : record;
     }
@@ -168,7 +176,7 @@ final class JsonRecordReader {
 
         void readJson(JsonParser json) throws IOException {
             if (type.isPresent()) {
-                bytes = message(name, type, json);
+                bytes = RecordTypes.encode(name, type, copyOfValue(json));
             } else if (json.hasToken(JsonToken.VALUE_STRING)) {
                 text = json.getText();
             } else {
@@ -182,7 +190,19 @@ final class JsonRecordReader {
             require(form.equals("text") || form.equals("hex"), name + "Form must be text or hex");
         }
 
-        byte[] stored(boolean exported) throws InvalidRecordException {
+        /** Returns a warning if the text may come from an export that has lost its form. */
+        Optional<String> doubt() {
+            return text != null
+                            && form.isEmpty()
+                            && text.length() % 2 == 0
+                            && HEX.matcher(text).matches()
+                    ? Optional.of(
+                            "%1$sJson looks like hex, but is stored as text. Set %1$sForm to hex or text"
+                                    .formatted(name))
+                    : Optional.empty();
+        }
+
+        byte[] stored(boolean needsForm) throws InvalidRecordException {
             if (isOtherJson) {
                 throw needsType();
             }
@@ -192,7 +212,7 @@ final class JsonRecordReader {
                 }
                 return bytes;
             }
-            if (form.isEmpty() && exported) {
+            if (form.isEmpty() && needsForm) {
                 throw needsType(); // the JSON of some message types is a string
             }
             require(
@@ -210,16 +230,14 @@ final class JsonRecordReader {
         }
     }
 
-    private static byte[] message(String part, Optional<MessageType> type, JsonParser json)
-            throws IOException {
-
+    private static byte[] copyOfValue(JsonParser json) throws IOException {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator copy = JSON.createGenerator(text)) {
             do {
                 JsonLayout.copyToken(json, copy);
             } while (!copy.getOutputContext().inRoot() && json.nextToken() != null);
         }
-        return RecordTypes.encode(part, type, text.toByteArray());
+        return text.toByteArray();
     }
 
     /** Returns null for null. Requires the padding, because most words are base64 without it. */
@@ -231,9 +249,7 @@ final class JsonRecordReader {
         require(json.hasToken(JsonToken.VALUE_STRING) && json.getTextLength() % 4 == 0, rule);
         try {
             byte[] bytes = Base64.getDecoder().decode(json.getText());
-            // A word such as "paid" is valid base64 too. It has no padding, and seldom decodes to
-            // text.
-            if (!json.getText().endsWith("=") && !RecordMaker.isUtf8(bytes)) {
+            if (WORD.matcher(json.getText()).matches() && !RecordMaker.isUtf8(bytes)) {
                 doubts.add(
                         field + " is read as base64, and gives bytes that are not text. " + advice);
             }

@@ -173,14 +173,13 @@ public final class LineProducer {
         text.append(
                 String.format(
                         Locale.ROOT,
-                        "stored %d records, %d bytes of input, in %.2f s: %.1f MB/s",
+                        "stored %d records, %d bytes, in %.2f s: %.1f MB/s",
                         answers.acknowledged(),
                         sentBytes,
                         nanos / 1e9,
                         sentBytes * 1e3 / Math.max(nanos, 1)));
         if (maker.linesWithoutKey() > 0) {
-            text.append("\nlines without a key, because they contain no separator: ")
-                    .append(maker.linesWithoutKey());
+            text.append('\n').append(LineReader.remarkOnMissingKeys(maker.linesWithoutKey()));
         }
         if (maker.keysNotUtf8() > 0) {
             text.append("\nlines whose key is not UTF-8 and is stored unchanged: ")

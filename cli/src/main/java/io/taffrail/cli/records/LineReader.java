@@ -153,6 +153,11 @@ public final class LineReader {
         return remarks;
     }
 
+    /** Returns the remark for lines that lack the separator of their key. */
+    public static String remarkOnMissingKeys(long lines) {
+        return "lines without a key, because they contain no separator: " + lines;
+    }
+
     private boolean hasReturn() {
         for (int at = line.position(); at < line.limit(); at++) {
             if (bytes[at] == '\r') {

@@ -9,9 +9,11 @@ import io.taffrail.model.batch.RecordHeader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** Converter from lines to records. */
@@ -25,6 +27,7 @@ public final class RecordMaker {
     private final Optional<byte[]> keySeparator;
     private final Optional<byte[]> nullText;
     private final List<RecordHeader> headers;
+    private final Consumer<String> warnings;
     private long linesWithoutKey;
     private long keysNotUtf8;
 
@@ -37,6 +40,7 @@ public final class RecordMaker {
      *     key}
      * @param nullText value that stands for a tombstone
      * @param headers headers of every record
+     * @param warnings gets each warning once
      */
     RecordMaker(
             String topic,
@@ -48,7 +52,14 @@ public final class RecordMaker {
             Optional<byte[]> nullText,
             List<RecordHeader> headers,
             Consumer<String> warnings) {
-        this.json = new JsonRecordReader(topic, types, warnings);
+        Set<String> warned = new HashSet<>();
+        this.warnings =
+                text -> {
+                    if (warned.add(text)) {
+                        warnings.accept(text);
+                    }
+                };
+        this.json = new JsonRecordReader(topic, types, this.warnings);
         this.topic = topic;
         this.format = format;
         this.types = types;
@@ -57,6 +68,13 @@ public final class RecordMaker {
         this.keySeparator = keySeparator;
         this.nullText = nullText;
         this.headers = headers;
+        check("--header ", headers);
+    }
+
+    private void check(String source, List<RecordHeader> given) {
+        for (RecordHeader header : given) {
+            DeliveryHeader.warning(header).ifPresent(text -> warnings.accept(source + text));
+        }
     }
 
     /** Returns a converter that uses the whole line as the value. */
@@ -121,9 +139,12 @@ public final class RecordMaker {
 
     /** Returns a record for a text that is not split into key and value. */
     ProducerRecord ofText(byte[] text) throws InvalidRecordException {
-        return format == InputFormat.JSON
-                ? withOptions(json.read(text))
-                : record(key.orElse(null), text);
+        if (format != InputFormat.JSON) {
+            return record(key.orElse(null), text);
+        }
+        ProducerRecord record = json.read(text);
+        check("the header ", record.headers());
+        return withOptions(record);
     }
 
     private ProducerRecord record(byte[] recordKey, byte[] value) throws InvalidRecordException {

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Lines of the view, fitted to the size of the terminal. */
 final class Screen {
@@ -23,6 +24,7 @@ final class Screen {
     private static final int OTHER_ROWS = 7;
 
     private static final int MIN_BROKERS = 3;
+    private static final int NAMED_PARTITIONS = 3;
 
     private Screen() {}
 
@@ -36,7 +38,7 @@ final class Screen {
         int brokers = Math.max(Math.min(free, MIN_BROKERS), free - Math.min(rows.size(), free / 2));
         lines.add(Line.plain(""));
         lines.addAll(brokers(view.brokers(), brokers));
-        lines.add(Line.plain(""));
+        lines.add(incompleteSums(rows).orElse(Line.plain("")));
         int left = Math.max(1, size.rows() - lines.size() - 1);
         List<Row> shown = rows.size() <= left ? rows : rows.subList(0, left - 1);
         lines.addAll(choice.byTopic() ? topics(shown) : partitions(shown));
@@ -67,6 +69,32 @@ final class Screen {
         }
         lines.add(keys(choice));
         return fitted(lines, size);
+    }
+
+    /** Returns a warning that names the partitions that the rows of topics leave out. */
+    private static Optional<Line> incompleteSums(List<Row> rows) {
+        List<String> silent =
+                rows.stream()
+                        .flatMap(
+                                row ->
+                                        row instanceof Row.Topic topic
+                                                ? topic.partitions().stream()
+                                                : Stream.<Row.Partition>empty())
+                        .filter(row -> row.state().offsets().isEmpty())
+                        .map(Row.Partition::toString)
+                        .toList();
+        if (silent.isEmpty()) {
+            return Optional.empty();
+        }
+        int named = Math.min(silent.size(), NAMED_PARTITIONS);
+        return Optional.of(
+                new Line(
+                        Style.WARNING,
+                        "the sums lack partitions that did not answer: "
+                                + String.join(", ", silent.subList(0, named))
+                                + (named < silent.size()
+                                        ? " and " + (silent.size() - named) + " more"
+                                        : "")));
     }
 
     /** Returns the lines without the parts that are outside the terminal. */

@@ -122,6 +122,7 @@ class JsonInputTest {
         {"headers":{"a":"YQ=="}} | list
         {} | no fields
                     {"valueJson":5}               | valueJson needs
+                    {"valueJson":"0a","partition":0,"offset":1} | valueJson needs
                     {"valueJson":"a","leaderEpoch":0} | valueJson needs
                     {"value":"","valueForm":"text"} | valueForm needs
                     {"valueJson":"xy","valueForm":"hex"} | hexadecimal
@@ -137,6 +138,15 @@ class JsonInputTest {
     }
 
     @Test
+    void doesNotDoubtBinaryValuesOrTextWithAForm() {
+        assertThat(
+                        produce(
+                                        "{\"value\":\"CJYB/wAQ\",\"keyJson\":\"00ff00ff\",\"keyForm\":\"text\"}")
+                                .err())
+                .startsWith("stored 1 records");
+    }
+
+    @Test
     void refusesOptionsThatContradictTheObjects() {
         assertThat(produce("", "--key", "k").err()).contains("--format json cannot be used with");
     }
@@ -148,6 +158,9 @@ class JsonInputTest {
                     """
                     {"key":"user"}                     | use keyJson
                     {"value":"paid"}                   | use valueJson
+                    {"valueJson":"00ff00ff"}           | valueJson looks like hex
+                    {"headers":[{"key":"taffrail-deliver-at","value":"NQ=="}]} | dead letter
+                    {"headers":[{"key":"Taffrail-Deliver-At"}]} | misspelt
                     {"headers":[{"key":"h","value":"test"}]} | use --header
                     {"partition":3}                    | partition has no effect
                     {"topic":"other"}                  | topic has no effect

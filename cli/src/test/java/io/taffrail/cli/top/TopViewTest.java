@@ -152,6 +152,7 @@ class TopViewTest {
     void showsTopics() {
         assertThat(texts(Screen.lines(twoTopics(), Choice.of(Sort.RATE, true, ""), Size.UNLIMITED)))
                 .endsWith(
+                        "the sums lack partitions that did not answer: orders-1",
                         "TOPIC   PARTITIONS  NO LEADER  REPLICAS NOT IN SYNC  RECORDS/S  REPLICA LAG  LOG MB",
                         "clicks           1          0                     0       1500            9       4",
                         "orders           2          1                     4         50           40       0");

@@ -96,7 +96,7 @@ class CommandInputIT {
     }
 
     @Test
-    void consumeWarnsThatAGroupKeepsItsPosition(NodeProcess node) throws IOException {
+    void consumeNotesThatAGroupKeepsItsPosition(NodeProcess node) throws IOException {
         Taffrail taffrail = new Taffrail(folder, node.api());
         taffrail.runHere("topic", "create", "kept-start", "--partitions", "1").requireDone();
         taffrail.runHere("produce", "kept-start", "--message", "a").requireDone();
@@ -105,6 +105,23 @@ class CommandInputIT {
         };
 
         assertThat(taffrail.runHere(consume).requireDone().err()).doesNotContain("--from");
-        assertThat(taffrail.runHere(consume).requireDone().err()).contains("--from has no effect");
+        assertThat(taffrail.runHere(consume).requireDone().err())
+                .contains("--from applies only to its first start")
+                .doesNotContain("warning");
+    }
+
+    @Test
+    void applyRepeatsAQueueWithAStartWithoutAWarning(NodeProcess node) throws IOException {
+        Taffrail taffrail = new Taffrail(folder, node.api());
+        taffrail.runHere("topic", "create", "late-start", "--partitions", "1").requireDone();
+        Path file =
+                Files.writeString(
+                        folder.resolve("queues.yaml"),
+                        "queues: {late-start: {topic: late-start, from: latest}}");
+        taffrail.runHere("apply", file.toString()).requireDone();
+
+        assertThat(taffrail.runHere("apply", file.toString()).requireDone().err())
+                .contains("nothing to change")
+                .doesNotContain("warning");
     }
 }

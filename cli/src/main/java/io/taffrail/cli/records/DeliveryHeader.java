@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.records;
+
+import io.taffrail.model.batch.RecordHeader;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/** Check of the header that tells a queue when to deliver a record. */
+final class DeliveryHeader {
+    private static final String NAME = "taffrail-deliver-at";
+
+    /** Values that brokers accept. */
+    private static final Pattern TIME = Pattern.compile("0{1,18}|0{0,6}[1-9][0-9]{11,13}");
+
+    private static final Pattern SIMILAR =
+            Pattern.compile("(?i) *taffrail[-_.]?delivery?[-_.]?at([-_.]?ms)? *");
+
+    private DeliveryHeader() {}
+
+    /** Returns a warning that is the same for all headers with the same kind of mistake. */
+    static Optional<String> warning(RecordHeader header) {
+        if (header.key().equals(NAME)) {
+            return TIME.matcher(StandardCharsets.UTF_8.decode(header.value().duplicate())).matches()
+                    ? Optional.empty()
+                    : Optional.of(
+                            NAME
+                                    + " must be milliseconds since 1970, or a queue makes the record a dead letter");
+        }
+        return SIMILAR.matcher(header.key()).matches()
+                ? Optional.of(NAME + " is misspelt, so a queue delivers the record at once")
+                : Optional.empty();
+    }
+}
