@@ -6,6 +6,7 @@ import io.taffrail.api.internal.v1.LeaveQueue;
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.QueueCoordinator;
 import io.taffrail.broker.group.Moment;
@@ -22,6 +23,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.MetadataImage;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -97,8 +99,7 @@ final class CoordinatedQueues implements QueueCoordinator {
                             .thenCompose(known -> operate(request, isGroup));
             case RESET, REDRIVE ->
                     QueueChanges.awaitTopics(request, environment.cluster())
-                            .thenCompose(
-                                    known -> surveyed()) // so that the answer counts records (Q15)
+                            .thenCompose(known -> counted())
                             .thenCompose(counted -> operate(request, isGroup));
             case DELETE -> operate(request, isGroup);
             case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
@@ -192,6 +193,15 @@ final class CoordinatedQueues implements QueueCoordinator {
 
     private CompletableFuture<SortedMap<String, DescribeQueueResponse>> surveyed() {
         return onThread(survey::next);
+    }
+
+    /**
+     * Waits briefly for a survey, so that an answer counts records and not offsets (Q15). Never
+     * fails.
+     */
+    private CompletableFuture<Boolean> counted() {
+        return new TimeLimit(environment.timer(), Duration.ofSeconds(2))
+                .orElse(surveyed().handle((all, thrown) -> thrown == null), false);
     }
 
     private TaskQueue find(String name) throws RefusedException {

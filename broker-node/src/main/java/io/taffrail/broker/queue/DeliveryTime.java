@@ -31,12 +31,12 @@ record DeliveryTime(long dueMs, Optional<String> defect) {
 
     private static final int SHOWN_BYTES = 40;
 
-    static DeliveryTime ofRecord(TaskContent content, OptionalLong retentionMs) {
+    static DeliveryTime ofRecord(TaskContent content, OptionalLong retentionMs, long nowMs) {
         return content.header(HEADER)
                 .map(
                         value ->
                                 parse(value)
-                                        .map(dueMs -> within(retentionMs, content, dueMs))
+                                        .map(dueMs -> within(retentionMs, content, dueMs, nowMs))
                                         .orElseGet(() -> malformed(value)))
                 .orElse(AT_ONCE);
     }
@@ -45,11 +45,11 @@ record DeliveryTime(long dueMs, Optional<String> defect) {
      * Returns the time of a redriven letter. Ignores a malformed one, with which it could never
      * run.
      */
-    static DeliveryTime ofLetter(TaskContent content, OptionalLong retentionMs) {
+    static DeliveryTime ofLetter(TaskContent content, OptionalLong retentionMs, long nowMs) {
         return content.header(HEADER)
                 .or(() -> content.header(HEADER_IN_LETTER))
                 .flatMap(DeliveryTime::parse)
-                .map(dueMs -> within(retentionMs, content, dueMs))
+                .map(dueMs -> within(retentionMs, content, dueMs, nowMs))
                 .orElse(AT_ONCE);
     }
 
@@ -75,8 +75,11 @@ record DeliveryTime(long dueMs, Optional<String> defect) {
                         why.formatted(HEADER, BoundedText.cut(value.toStringUtf8(), SHOWN_BYTES))));
     }
 
-    private static DeliveryTime within(OptionalLong retentionMs, TaskContent content, long dueMs) {
-        if (dueMs - content.record().getAppendTimeMs() <= retentionMs.orElse(Long.MAX_VALUE)) {
+    private static DeliveryTime within(
+            OptionalLong retentionMs, TaskContent content, long dueMs, long nowMs) {
+        if (dueMs <= nowMs
+                || dueMs - content.record().getAppendTimeMs()
+                        <= retentionMs.orElse(Long.MAX_VALUE)) {
             return new DeliveryTime(dueMs, Optional.empty());
         }
         String why =

@@ -72,7 +72,11 @@ public final class QueueService {
                         environment.defaults(),
                         new QueueMemory(environment.maxBytes()),
                         new Transit(environment.maxBytes()),
-                        new TaskReader(cluster, environment.defaults(), environment.fetch()::read),
+                        new TaskReader(
+                                cluster,
+                                environment.defaults(),
+                                environment.fetch()::read,
+                                environment.clock()),
                         new DeadLetters(
                                 cluster,
                                 routes,

@@ -13,6 +13,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.broker.task.Read;
 import io.taffrail.broker.task.TaskRecord;
+import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
@@ -32,13 +33,13 @@ import java.util.function.Function;
  * Thread-safe.
  */
 final class TaskReader {
-
     private static final int WAIT_MS = 5_000;
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
 
     private final ClusterView cluster;
     private final TopicDefaults defaults;
     private final Function<ReadRequest, CompletableFuture<ReadResponse>> reads;
+    private final Clock clock;
 
     /**
      * @param hasMore whether the partition has further records
@@ -48,10 +49,12 @@ final class TaskReader {
     TaskReader(
             ClusterView cluster,
             TopicDefaults defaults,
-            Function<ReadRequest, CompletableFuture<ReadResponse>> reads) {
+            Function<ReadRequest, CompletableFuture<ReadResponse>> reads,
+            Clock clock) {
         this.cluster = cluster;
         this.defaults = defaults;
         this.reads = reads;
+        this.clock = clock;
     }
 
     /**
@@ -78,7 +81,6 @@ final class TaskReader {
 
     private final class Call {
         private final CompletableFuture<Answer> answer = new CompletableFuture<>();
-
         private final QueueSettings settings;
         private final Read read;
         private final TopicImage topic;
@@ -86,7 +88,6 @@ final class TaskReader {
         private final boolean isBulk;
 
         Call(QueueSettings settings, Read read, TopicImage topic, int maxBytes, boolean isBulk) {
-
             this.settings = settings;
             this.read = read;
             this.topic = topic;
@@ -175,6 +176,7 @@ final class TaskReader {
         }
 
         private Answer records(ReadResponse response) {
+            long nowMs = clock.wallMs();
             boolean isRedriven = topic.topic().name().equals(settings.deadTopic());
             OptionalLong retentionMs = QueueTopics.retentionMs(topic, defaults);
             List<TaskRecord> records = new ArrayList<>(response.getRecordsCount());
@@ -184,8 +186,8 @@ final class TaskReader {
                         task(
                                 content,
                                 isRedriven
-                                        ? DeliveryTime.ofLetter(content, retentionMs)
-                                        : DeliveryTime.ofRecord(content, retentionMs)));
+                                        ? DeliveryTime.ofLetter(content, retentionMs, nowMs)
+                                        : DeliveryTime.ofRecord(content, retentionMs, nowMs)));
             }
             return new Answer(
                     new Read.Records(records, PositionTranslator.toModel(response.getNext())),

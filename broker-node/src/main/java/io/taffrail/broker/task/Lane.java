@@ -38,6 +38,7 @@ final class Lane {
 
     private Cursor cursor;
     private Census census;
+    private long surveyedOffset;
     private Optional<Cursor> stored;
 
     /** Cursor after its last move back, which must reach the log before the pages do (Q13). */
@@ -49,6 +50,7 @@ final class Lane {
     Lane(PartitionId partition, Cursor cursor, boolean isStored) {
         this.partition = partition;
         this.cursor = cursor;
+        this.surveyedOffset = cursor.position().offset();
         this.census = Census.emptyAt(cursor.position());
         this.stored = Optional.of(cursor).filter(any -> isStored);
     }
@@ -121,9 +123,12 @@ final class Lane {
         if (!hasWorkers && census.earliestDueMs(offset()).isEmpty()) {
             forgetCensus();
         }
-        boolean isCatchingUp =
-                hasWorkers && Math.min(stableEnd, limit()) - offset() > Census.WINDOW;
-        return isCatchingUp
+        boolean isBusy =
+                hasWorkers
+                        && (offset() - surveyedOffset > Pages.TASKS
+                                || Math.min(stableEnd, limit()) - offset() > Census.WINDOW);
+        surveyedOffset = offset();
+        return isBusy
                         || census.isFull()
                         || census.end().offset() >= stableEnd
                         || mayMeetCompaction()

@@ -210,7 +210,6 @@ public final class TaskQueue {
     /** Finishes a task whose dead letter is committed, or tries again after a failure (Q10). */
     public void onBurial(TaskId id, Optional<LogFailure> failure) {
         burials--;
-
         Optional.ofNullable(table.lanes().get(id.partition()))
                 .map(lane -> lane.open.get(id.offset()))
                 .filter(task -> task.state == State.DYING && task.inTransit)

@@ -36,6 +36,9 @@ final class Workers {
     /** Number of unanswered lost attempts at each record, by its id without a grant. */
     private final Map<TaskId, Integer> copies = new HashMap<>();
 
+    private long crowdedSinceMs = Long.MAX_VALUE;
+    private boolean isCrowded;
+
     Workers(QueueMemory.Accounts memory) {
         this.memory = memory;
     }
@@ -64,9 +67,12 @@ final class Workers {
         return !copies.isEmpty() && crowd(copies.getOrDefault(recordOf(task.id()), 0));
     }
 
-    /** Returns whether all lost attempts together do. */
+    /**
+     * Returns whether all lost attempts together have done so for longer than a handler needs to
+     * end.
+     */
     boolean isCrowded() {
-        return crowd(losers.size());
+        return isCrowded && crowd(losers.size());
     }
 
     private boolean crowd(int attempts) {
@@ -173,6 +179,8 @@ final class Workers {
      * @param onGone called for each, while it is still known
      */
     void expire(long nowMs, Consumer<Worker> onGone) {
+        crowdedSinceMs = crowd(losers.size()) ? Math.min(crowdedSinceMs, nowMs) : Long.MAX_VALUE;
+        isCrowded = crowdedSinceMs <= nowMs - SESSION_MS;
         for (Iterator<Worker> each = workers.values().iterator(); each.hasNext(); ) {
             Worker worker = each.next();
             removeSeats(worker, seat -> nowMs >= seat.leaseMs);

@@ -42,17 +42,22 @@ class DeliveryTimeTest {
             })
     void anotherUnitOrFormMakesADeadLetterThatARedriveRuns(String text) {
         TaskContent record = with(DeliveryTime.HEADER, text);
-        assertThat(DeliveryTime.ofRecord(record, OptionalLong.empty()).defect().orElseThrow())
+        assertThat(
+                        DeliveryTime.ofRecord(record, OptionalLong.empty(), NOW_MS)
+                                .defect()
+                                .orElseThrow())
                 .contains("'" + text + "'", "milliseconds");
         assertThat(DeliveryTime.holdsBack(record, NOW_MS)).isTrue();
-        assertThat(DeliveryTime.ofLetter(record, OptionalLong.empty()))
+        assertThat(DeliveryTime.ofLetter(record, OptionalLong.empty(), NOW_MS))
                 .isEqualTo(new DeliveryTime(0, Optional.empty()));
     }
 
     @ParameterizedTest
     @ValueSource(longs = {0, 100_000_000_000L, NOW_MS, 99_999_999_999_999L})
     void millisecondsCount(long dueMs) {
-        assertThat(DeliveryTime.ofRecord(with(DeliveryTime.HEADER, dueMs), OptionalLong.empty()))
+        assertThat(
+                        DeliveryTime.ofRecord(
+                                with(DeliveryTime.HEADER, dueMs), OptionalLong.empty(), NOW_MS))
                 .isEqualTo(new DeliveryTime(dueMs, Optional.empty()));
     }
 
@@ -60,9 +65,11 @@ class DeliveryTimeTest {
     @ValueSource(strings = {DeliveryTime.HEADER, DeliveryTime.HEADER_IN_LETTER})
     void aRedrivenLetterWaitsForItsTimeOrDiesAgain(String key) {
         TaskContent letter = with(key, NOW_MS + 10);
-        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(10)).dueMs())
+        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(10), NOW_MS).dueMs())
                 .isEqualTo(NOW_MS + 10);
-        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(9)).defect().orElseThrow())
+        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(9), NOW_MS).defect().orElseThrow())
                 .contains("retention.ms (9) of topic mail");
+        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(9), NOW_MS + 10).defect())
+                .isEmpty();
     }
 }

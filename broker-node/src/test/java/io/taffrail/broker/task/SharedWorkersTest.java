@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.task.QueueDriver.Client;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogPosition;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -88,6 +90,17 @@ class SharedWorkersTest {
         assertThat(workers).filteredOn(worker -> worker.tasks.isEmpty()).hasSize(2);
         assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
+    }
+
+    @Test
+    void aResetOfBusyWorkersIsReportedOnlyIfTheyDoNotAnswer() {
+        mail.join(4);
+        mail.append(0, 0);
+        mail.queue().reset(mail.topic.id, new LogPosition(2, OptionalInt.empty()));
+        mail.pass(1_000);
+        assertThat(mail.queue().figures().obstacle()).isEmpty();
+        mail.pass(Workers.SESSION_MS);
+        assertThat(mail.queue().figures().obstacle()).isPresent();
     }
 
     @Test

@@ -50,6 +50,7 @@ final class DeleteCommand implements Callable<Integer> {
                                         unfinished(last),
                                         last.settings().deadTopic(),
                                         QueueTables.cell(last.deadLetters())));
+        EndedRedrive.warning(last).ifPresent(text -> streams.err().println(text));
         return ExitCode.OK;
     }
 

@@ -51,6 +51,11 @@ final class RedriveCommand implements Callable<Integer> {
                                         ? "dry run: dead letters that would run again: "
                                         : "dead letters that run again: ")
                                 + count.value());
+        if (count.value() > 0) {
+            streams.err()
+                    .println(
+                            "a letter with a due time waits for it, or becomes a dead letter again if that lies beyond retention.ms of the dead topic");
+        }
         return ExitCode.OK;
     }
 }

@@ -12,6 +12,7 @@ import io.taffrail.client.admin.QueueReset;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -53,6 +54,9 @@ final class ResetCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        Optional<String> warning =
+                connection.ask(
+                        admin -> admin.describeQueue(queue).thenApply(EndedRedrive::warning));
         List<Reply<QueueReset>> results =
                 connection.ask(admin -> admin.queues().reset(queue, to, dryRun));
         if (output.json()) {
@@ -76,6 +80,7 @@ final class ResetCommand implements Callable<Integer> {
                                             each.dropped()));
             table.writeTo(streams.out());
         }
+        warning.ifPresent(text -> streams.err().println(text));
         if (dryRun) {
             streams.err().println("dry run: nothing was changed");
         }

@@ -45,11 +45,18 @@ final class QueueLosses {
                     warn(
                             after,
                             after.expiredTotal() - queue.expiredTotal(),
-                            after.deadLettersExpiredTotal() - queue.deadLettersExpiredTotal());
+                            lostLetters(queue, after));
                 }
             }
         }
         warnOfFailure();
+    }
+
+    /** Also compares the present letters, because a coordinator of version 1.0.0 has no total. */
+    private static long lostLetters(QueueDescription first, QueueDescription second) {
+        return Math.max(
+                second.deadLettersExpiredTotal() - first.deadLettersExpiredTotal(),
+                first.deadLetters().orElse(0) - second.deadLetters().orElse(Long.MAX_VALUE));
     }
 
     void warnOfDeletion() {

@@ -401,7 +401,8 @@ class QueuesIT {
                 .contains("dead topic of another queue");
         send(ProducerSettings.defaults(), Stream.of(ProducerRecord.of(name + ".dead", "repaired")));
         queue("redrive").requireDone();
-        queue("reset", "--to", "latest").requireDone();
+        assertThat(queue("reset", "--to", "latest").requireDone().err())
+                .contains("up to 1 more records are dead letters again; up to 0 of");
         assertThat(described())
                 .returns(OptionalLong.of(0), QueueDescription::unread)
                 .returns(OptionalLong.of(1), QueueDescription::deadLetters);
