@@ -52,6 +52,7 @@
     <guava.version>33.8.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <htmx.version>2.0.10</htmx.version>
+    <httpclient.version>5.6.4</httpclient.version>
     <jackson.version>2.22.4</jackson.version>
     <jetty.version>12.1.15</jetty.version>
     <jmh.version>1.37</jmh.version>
@@ -359,6 +360,11 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>url-connection-client</artifactId>
         <version>${aws-sdk.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.apache.httpcomponents.client5</groupId>
+        <artifactId>httpclient5</artifactId>
+        <version>${httpclient.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -67,6 +67,11 @@ final class Proxies {
         return parse(name).filter(proxy -> isLoopback(proxy.host) || !isLoopback(target.getHost()));
     }
 
+    static int portOf(URI url) {
+        int standard = url.getScheme().equals("https") ? 443 : 80;
+        return url.getPort() < 0 ? standard : url.getPort();
+    }
+
     private String variable(String name) {
         String small = variables.getOrDefault(name.toLowerCase(Locale.ROOT), "");
         return (small.isBlank() ? variables.getOrDefault(name, "") : small).strip();
@@ -82,7 +87,7 @@ final class Proxies {
                 return Optional.of(
                         new Server(
                                 url.getHost(),
-                                HttpConnection.portOf(url),
+                                portOf(url),
                                 Optional.ofNullable(url.getUserInfo()).map(Proxies::basic)));
             }
         } catch (URISyntaxException e) {
@@ -111,7 +116,7 @@ final class Proxies {
         String suffix = "." + rule.replaceFirst("^\\*?\\.", "");
         return rule.equals("*")
                 || (!rule.isEmpty()
-                        && Stream.of("." + host, "." + host + ":" + HttpConnection.portOf(target))
+                        && Stream.of("." + host, "." + host + ":" + portOf(target))
                                 .anyMatch(name -> name.endsWith(suffix)));
     }
 

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.security.GeneralSecurityException;
 import java.time.Duration;
 import java.util.function.Supplier;
+import javax.net.ssl.SSLContext;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
@@ -52,7 +53,7 @@ final class S3Connector implements AutoCloseable {
             throw new StoreException(Kind.UNAVAILABLE, settings.location() + " is closed");
         }
         if (client == null) {
-            transport = new S3Transport(sockets(), proxies, patience);
+            transport = new S3Transport(tls(), proxies, patience);
             client = build(region());
             if (closed) {
                 close();
@@ -111,9 +112,9 @@ final class S3Connector implements AutoCloseable {
         }
     }
 
-    private TlsSockets sockets() throws StoreException {
+    private SSLContext tls() throws StoreException {
         try {
-            return TlsSockets.trusting(settings.caFile());
+            return TlsTrust.of(settings.caFile());
         } catch (IOException | GeneralSecurityException e) {
             throw refused(
                     "the trusted certificates are not readable. Set tier.s3.ca.file to a PEM file",

@@ -2,21 +2,23 @@
 package io.taffrail.tier.store;
 
 import java.io.ByteArrayInputStream;
-import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.net.ProtocolException;
-import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLContext;
+import org.apache.hc.client5.http.classic.methods.HttpUriRequestBase;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpEntity;
+import org.apache.hc.core5.http.io.entity.EntityTemplate;
+import org.apache.hc.core5.util.Timeout;
 import software.amazon.awssdk.http.AbortableInputStream;
 import software.amazon.awssdk.http.ExecutableHttpRequest;
 import software.amazon.awssdk.http.HttpExecuteRequest;
@@ -25,18 +27,12 @@ import software.amazon.awssdk.http.SdkHttpClient;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /**
- * HTTP client for the SDK. Thread-safe.
+ * Adapter from the SDK to Apache HttpClient, which ends requests that stall. Thread-safe.
  *
- * <p>The SDK's own {@code UrlConnectionHttpClient} sends 4 KiB with each system call, and has no
- * limit for a write. The SDK's timeouts for whole calls interrupt the caller, which would close the
- * log files that an upload reads. This client closes the connection instead. It does not use the
- * JDK's {@code HttpURLConnection}, which drops the reason when a store refuses a large PUT or a
- * proxy refuses a tunnel.
+ * <p>The SDK's own adapters have no limit for a write. Its timeouts for whole calls interrupt the
+ * caller, which would close the log files that an upload reads. This one closes the connection.
  */
 final class S3Transport implements SdkHttpClient {
-    /** Time after which a body is sent without consent, because some proxies never give it. */
-    private static final Duration CONSENT_TIMEOUT = Duration.ofSeconds(2);
-
     /** Rate below which a transfer uses up its patience. */
     private static final long MIN_BYTES_PER_SECOND = 32 << 10;
 
@@ -48,9 +44,7 @@ final class S3Transport implements SdkHttpClient {
     // The SDK parses listings in memory. A listing has up to 1,000 keys of 1 KiB.
     private static final long MAX_LISTING_BYTES = 8 << 20;
 
-    private final TlsSockets sockets;
-    private final Proxies proxies;
-    private final IdleConnections idle = new IdleConnections();
+    private final S3Http http;
     private final Duration patience;
     private final ScheduledThreadPoolExecutor watchdog;
 
@@ -59,9 +53,8 @@ final class S3Transport implements SdkHttpClient {
      *
      * @param patience time that a request may make no progress, or lose against the minimum rate
      */
-    S3Transport(TlsSockets sockets, Proxies proxies, Duration patience) {
-        this.proxies = proxies;
-        this.sockets = sockets;
+    S3Transport(SSLContext tls, Proxies proxies, Duration patience) {
+        http = new S3Http(tls, proxies, Timeout.of(patience));
         this.patience = patience;
         watchdog =
                 new ScheduledThreadPoolExecutor(
@@ -89,22 +82,20 @@ final class S3Transport implements SdkHttpClient {
 
     @Override
     public void close() {
-        idle.close();
+        http.close();
     }
 
     /** One request and its response. The watchdog may disconnect it until the headers arrive. */
     private final class Exchange implements ExecutableHttpRequest {
         private final HttpExecuteRequest request;
         private final URI target;
-        private volatile HttpConnection connection;
+        private final HttpUriRequestBase message;
         private volatile long deadlineNanos = System.nanoTime() + patience.toNanos();
-        private boolean hasHeaders;
-        private boolean hasAnswer;
-        private boolean isSent;
 
         Exchange(HttpExecuteRequest request) {
             this.request = request;
             this.target = request.httpRequest().getUri();
+            this.message = new HttpUriRequestBase(request.httpRequest().method().name(), target);
         }
 
         @Override
@@ -115,7 +106,8 @@ final class S3Transport implements SdkHttpClient {
                     watchdog.scheduleWithFixedDelay(
                             this::abortIfLate, periodNanos, periodNanos, TimeUnit.NANOSECONDS);
             try {
-                return response(exchange());
+                prepare();
+                return response(http.send(target, message));
             } catch (IOException | RuntimeException e) {
                 abort();
                 requireInTime(); // or the failure would only say that the socket is closed
@@ -125,99 +117,60 @@ final class S3Transport implements SdkHttpClient {
             }
         }
 
-        private HttpAnswer exchange() throws IOException {
-            Optional<HttpConnection> used = idle.take(target);
-            if (used.isPresent()) {
-                connection = used.get();
-                try {
-                    return send();
-                } catch (EOFException | SocketException | SSLException e) {
-                    if (hasAnswer || isLate()) {
-                        throw e;
-                    }
-                    connection.close(); // the server had closed it. All requests are idempotent
-                }
-            }
-            connection = new HttpConnection();
-            connection.open(target, proxies.of(target), sockets, patience);
-            return send();
-        }
-
-        private HttpAnswer send() throws IOException {
-            Map<String, String> headers = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-            headers.put("Host", target.getRawAuthority());
+        private void prepare() throws ProtocolException {
+            message.setHeader("Host", target.getRawAuthority());
             request.httpRequest()
-                    .forEachHeader((name, values) -> headers.put(name, String.join(",", values)));
-            long bytes = Long.parseLong(headers.getOrDefault("Content-Length", "0"));
-            boolean asksFirst = bytes >= EXPECT_CONTINUE_BYTES;
-            if (asksFirst) {
-                headers.put("Expect", "100-continue");
-            }
-            isSent = false;
-            connection.writeHead(request.httpRequest().method().name(), target, headers);
-            if (asksFirst && connection.answersWithin(CONSENT_TIMEOUT)) {
-                HttpAnswer early = nextAnswer();
-                if (early.status() >= 200) {
-                    return requireRefusal(early);
+                    .forEachHeader(
+                            (name, values) -> message.setHeader(name, String.join(",", values)));
+            for (Header header : message.getHeaders()) {
+                if (header.getValue().chars().anyMatch(Character::isISOControl)) {
+                    throw new ProtocolException(
+                            "the header " + header.getName() + " has a control character");
                 }
             }
-            try {
-                sendBody(bytes);
-            } catch (SocketException | SSLException e) {
-                return requireRefusal(
-                        finalAnswer()); // a server may answer and close without reading on
+            long bytes =
+                    Long.parseLong(
+                            request.httpRequest()
+                                    .firstMatchingHeader("Content-Length")
+                                    .orElse("0"));
+            message.removeHeaders("Content-Length"); // HttpClient takes it from the entity
+            if (bytes > 0) {
+                message.setEntity(
+                        new EntityTemplate(bytes, null, null, output -> sendBody(output, bytes)));
             }
-            isSent = true;
-            return finalAnswer();
+            if (bytes >= EXPECT_CONTINUE_BYTES) {
+                message.setHeader("Expect", "100-continue");
+            }
         }
 
-        private void sendBody(long bytes) throws IOException {
-            if (bytes == 0) {
-                return;
-            }
+        private void sendBody(OutputStream output, long bytes) throws IOException {
             byte[] step = new byte[(int) Math.min(WRITE_BYTES, bytes)];
             try (InputStream source = request.contentStreamProvider().orElseThrow().newStream()) {
                 for (int read = source.read(step); read >= 0; read = source.read(step)) {
-                    connection.write(step, read);
+                    output.write(step, 0, read);
                     advance(read);
                 }
             }
         }
 
-        private HttpAnswer nextAnswer() throws IOException {
-            HttpAnswer answer = connection.readAnswer();
-            hasAnswer = true;
-            return answer;
-        }
-
-        private HttpAnswer finalAnswer() throws IOException {
-            HttpAnswer answer = nextAnswer();
-            while (answer.status() < 200) {
-                answer = nextAnswer();
+        private HttpExecuteResponse response(ClassicHttpResponse answer) throws IOException {
+            advance(0);
+            if (answer.containsHeader("Transfer-Encoding")) {
+                answer.removeHeaders("Content-Length");
             }
-            return answer;
-        }
-
-        private static HttpAnswer requireRefusal(HttpAnswer early) throws ProtocolException {
-            if (early.status() < 300) {
-                throw new ProtocolException(
-                        "the server reports a success before it has the object");
+            SdkHttpResponse.Builder head = SdkHttpResponse.builder().statusCode(answer.getCode());
+            for (Header header : answer.getHeaders()) {
+                head.appendHeader(header.getName(), header.getValue());
             }
-            return early;
-        }
-
-        private HttpExecuteResponse response(HttpAnswer answer) throws IOException {
-            keepConnection();
-            SdkHttpResponse.Builder head = SdkHttpResponse.builder().statusCode(answer.status());
-            answer.headers().forEach(head::putHeader);
-            InputStream body = new Body(answer, maxBytes());
-            if (answer.status() >= 300) {
-                byte[] error = HttpAnswer.readError(body);
+            InputStream body =
+                    answer.getEntity() == null
+                            ? InputStream.nullInputStream()
+                            : new Body(answer.getEntity(), maxBytes());
+            if (answer.getCode() >= 300) {
+                byte[] error = ErrorPage.read(body);
                 body.close();
-                head.statusText(
-                        answer.reason(
-                                error)); // the SDK keeps only the errors of S3, not those of a
-                // proxy
+                // The SDK keeps only the errors of S3, not those of a proxy.
+                head.statusText(ErrorPage.reason(answer, error));
                 body = new ByteArrayInputStream(error);
             }
             return HttpExecuteResponse.builder()
@@ -257,29 +210,21 @@ final class S3Transport implements SdkHttpClient {
             }
         }
 
-        /**
-         * Ends the watchdog's part, because another request may get the connection after the body.
-         */
-        private synchronized void keepConnection() throws IOException {
-            advance(0);
-            hasHeaders = true;
-        }
-
+        /** Closes the connection, unless it is back in the pool. */
         @Override
-        public synchronized void abort() {
-            if (connection != null && !hasHeaders) {
-                connection.close();
-            }
+        public void abort() {
+            message.cancel();
         }
 
         /** Body of a response that ends after a limit, and fails if it trickles. */
         private final class Body extends InputStream {
-            private final HttpAnswer source;
+            private final InputStream source;
             private long allowedBytes;
-            private boolean closed;
+            private long unreadBytes; // negative if the length is unknown
 
-            Body(HttpAnswer source, long allowedBytes) {
-                this.source = source;
+            Body(HttpEntity entity, long allowedBytes) throws IOException {
+                this.source = entity.getContent();
+                this.unreadBytes = entity.getContentLength();
                 this.allowedBytes = allowedBytes;
             }
 
@@ -291,27 +236,27 @@ final class S3Transport implements SdkHttpClient {
 
             @Override
             public int read(byte[] into, int offset, int length) throws IOException {
+                if (length == 0) {
+                    return 0;
+                }
                 if (allowedBytes == 0) {
                     return -1;
                 }
                 int read = source.read(into, offset, (int) Math.min(length, allowedBytes));
                 if (read > 0) {
                     allowedBytes -= read;
+                    unreadBytes -= read;
                     advance(read);
                 }
                 return read;
             }
 
             @Override
-            public void close() {
-                if (closed) {
-                    return;
-                }
-                closed = true;
-                if (isSent && source.allowsNextRequest()) {
-                    idle.add(target, connection);
+            public void close() throws IOException {
+                if (unreadBytes == 0) {
+                    source.close();
                 } else {
-                    connection.close();
+                    abort(); // closing the stream would read the rest, however long it is
                 }
             }
         }

@@ -5,6 +5,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -15,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.slf4j.LoggerFactory;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 
 /** Tests of the bytes between a broker and a store or its proxy, both on loopback. */
@@ -65,6 +70,75 @@ final class S3WireTest {
         assertThatThrownBy(() -> store.put("a", Content.of(new byte[1 << 20])))
                 .hasMessageContainingAll(reason, "Allow kms:GenerateDataKey and kms:Decrypt");
         assertThat(server.heads()).singleElement().asString().contains("Expect: 100-continue");
+    }
+
+    @Test
+    void aRefusalDuringTheBodyKeepsItsReason() throws IOException {
+        open(WireServer.breakingOff("HTTP/1.1 413 Large\r\nContent-Length: 5\r\n\r\nquota"));
+
+        assertThatThrownBy(() -> store.put("a", Content.of(new byte[16 << 20])))
+                .hasMessageContaining("HTTP 413 Large: quota");
+    }
+
+    @Test
+    void theDebugLogOfHttpClientHasNoCredentialsOrRecords() throws IOException {
+        server = WireServer.answering("200 OK", "payroll");
+        open("http", S3Options.DEFAULT, Map.of("HTTP_PROXY", "http://u:p@" + server.address()));
+        Logger logger = (Logger) LoggerFactory.getLogger("org.apache.hc");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        logger.setLevel(Level.TRACE);
+        try {
+            store.put("a", Content.of(store.getWhole("a", 9).array()));
+        } finally {
+            logger.setLevel(null);
+            logger.detachAppender(log);
+        }
+
+        assertThat(server.heads().get(0)).contains("Basic dTpw", "Signature=");
+        assertThat(log.list).isNotEmpty();
+        assertThat(log.list.toString()).doesNotContain("dTpw", "Signature=", "payroll");
+    }
+
+    @Test
+    void redirectsCookiesAndEncodingsAreIgnored() throws IOException {
+        open(
+                WireServer.answering(
+                        "307 Moved\r\nLocation: /b\r\nSet-Cookie: a=b\r\nContent-Encoding: gzip",
+                        "plain"));
+
+        for (int i = 0; i < 2; i++) {
+            assertThatThrownBy(() -> store.getWhole("a", 9))
+                    .hasMessageContaining("HTTP 307 Moved: plain");
+        }
+        assertThat(server.heads()).hasSize(2);
+        assertThat(server.heads().get(1)).doesNotContain("Cookie", "Accept-Encoding", "Upgrade");
+    }
+
+    @Test
+    void aRequestOnANewConnectionIsNotRepeated() throws IOException {
+        open(WireServer.answering(""));
+
+        assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("no complete answer");
+        assertThat(server.heads()).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"long line ", "\r\nMany: headers"})
+    void anOversizedHeadIsAFailure(String part) throws IOException {
+        open(WireServer.answering("200 OK" + part.repeat(2_000), ""));
+
+        assertThatThrownBy(() -> store.delete("a")).hasMessageContaining("exceeded");
+    }
+
+    @Test
+    void unreadBodiesDoNotUseUpThePool() throws IOException {
+        open(WireServer.answering("200 OK", "abc"));
+
+        for (int i = 0; i <= RequestThreads.MAX_THREADS; i++) {
+            assertThat(store.get("a", 0, 1).array()).asString(UTF_8).isEqualTo("a");
+        }
     }
 
     @Test

@@ -48,6 +48,19 @@ final class WireServer implements AutoCloseable {
                         + body);
     }
 
+    /**
+     * Starts a server that asks for the body, and then answers and closes without reading it all.
+     */
+    static WireServer breakingOff(String answer) throws IOException {
+        return start(
+                (server, client) -> {
+                    client.setTcpNoDelay(true);
+                    client.getOutputStream().write("HTTP/1.1 100 Continue\r\n\r\n".getBytes(UTF_8));
+                    client.getInputStream().skipNBytes(1);
+                    client.getOutputStream().write(answer.getBytes(UTF_8));
+                });
+    }
+
     /** Starts a proxy whose tunnels all lead to one port on loopback. */
     static WireServer tunnelTo(int port) throws IOException {
         return start(

@@ -3,7 +3,6 @@ package io.taffrail.tier.store;
 
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -13,23 +12,16 @@ import java.security.cert.CertificateException;
 import java.security.cert.CertificateFactory;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLParameters;
-import javax.net.ssl.SSLSocket;
-import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManagerFactory;
 
-/** TLS for the connections to a store. Thread-safe. */
-final class TlsSockets {
-    private final SSLSocketFactory standard;
+/** Certificates that the connections to a store trust. Stateless. */
+final class TlsTrust {
+    private TlsTrust() {}
 
-    private TlsSockets(SSLSocketFactory standard) {
-        this.standard = standard;
-    }
-
-    /** Returns sockets that trust the certificates of a PEM file, or those of the runtime. */
-    static TlsSockets trusting(Optional<Path> caFile) throws IOException, GeneralSecurityException {
+    /** Returns a context that trusts the certificates of a PEM file, or those of the runtime. */
+    static SSLContext of(Optional<Path> caFile) throws IOException, GeneralSecurityException {
         if (caFile.isEmpty()) {
-            return new TlsSockets(SSLContext.getDefault().getSocketFactory());
+            return SSLContext.getDefault();
         }
         KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
         trusted.load(null, null);
@@ -47,16 +39,6 @@ final class TlsSockets {
         trust.init(trusted);
         SSLContext context = SSLContext.getInstance("TLS");
         context.init(null, trust.getTrustManagers(), null);
-        return new TlsSockets(context.getSocketFactory());
-    }
-
-    /** Starts TLS on a connection, and checks that the server's certificate names the host. */
-    Socket handshake(Socket plain, String host, int port) throws IOException {
-        SSLSocket socket = (SSLSocket) standard.createSocket(plain, host, port, true);
-        SSLParameters parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS");
-        socket.setSSLParameters(parameters);
-        socket.startHandshake();
-        return socket;
+        return context;
     }
 }
