@@ -116,6 +116,8 @@ final class RestoreCommand implements Callable<Integer> {
                                             restored.sourceTierId()));
         } else {
             explain(restored);
+            TopicWarnings.ofSettings(name, plainConfigs(), restored.topic().configs())
+                    .forEach(streams.err()::warn);
         }
         return ExitCode.OK;
     }
@@ -171,7 +173,7 @@ final class RestoreCommand implements Callable<Integer> {
                                         restored.topic().partitionCount(),
                                         restored.topic().replicationFactor(),
                                         offsets - restored.skippedOffsets()));
-        restored.losses().forEach(loss -> streams.err().println("warning: " + loss));
+        restored.losses().forEach(streams.err()::warn);
         if (restored.lostOffsets() > 0) {
             streams.err()
                     .println(

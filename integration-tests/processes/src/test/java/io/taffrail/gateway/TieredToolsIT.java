@@ -189,7 +189,13 @@ class TieredToolsIT {
             assertThat(run(there, 1, "topic restore absent"))
                     .contains("tier list")
                     .doesNotContain("topic create");
-            assertThat(run(there, 0, "topic restore orders --dry-run")).contains("would restore");
+            assertThat(
+                            run(
+                                    there,
+                                    0,
+                                    "topic restore orders --dry-run --config min.compaction.lag.ms=1h"))
+                    .contains(
+                            "would restore", "min.compaction.lag.ms is stored, but has no effect");
             assertThat(run(there, 0, "topic restore orders --config retention.ms=30d"))
                     .contains("offsets 2", "--take-over", "Groups and permissions");
             assertThat(run(there, 1, "topic restore orders")).doesNotContain("--if-not-exists");
