@@ -91,7 +91,7 @@ final class CreateCommand implements Callable<Integer> {
                                     ? "dry run: nothing was changed"
                                     : "created the queue '" + queue + "'");
         }
-        stored.value().warning().ifPresent(text -> streams.err().println("warning: " + text));
+        stored.value().warning().ifPresent(streams.err()::warn);
         return ExitCode.OK;
     }
 }
