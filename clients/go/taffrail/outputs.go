@@ -3,8 +3,10 @@
 package taffrail
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	pb "taffrail.io/api/taffrail/v1"
@@ -14,14 +16,40 @@ import (
 // buffered before. Thread-safe; the producer's lock guards its fields.
 //
 // A failure counts as seen if a callback gets it. One that Flush returns counts only if no input was
-// finished since the record was sent, because that input would be lost.
+// finished since the record was sent, because that input would be lost. The sender of a record is
+// unknown, so each handler that runs at the time of the failure must get it from a Flush of its own.
 type outputs struct {
 	producer *producer
 	marked   uint64 // serial of the last record before the latest finished input
 	unseen   *batch // oldest that has failed
+	calls    map[*handlerCall]bool
+
+	serialHandler atomic.Pointer[string] // goroutine of a serial loop, while its handler runs
 }
 
-func (p *producer) newOutputs() *outputs { return &outputs{producer: p} }
+// A handlerCall is a running handler of a loop that may have several. It is a key in its context.
+type handlerCall struct{ unseen *batch }
+
+func (p *producer) newOutputs() *outputs {
+	return &outputs{producer: p, calls: map[*handlerCall]bool{}}
+}
+
+// during calls one of several handlers. With maySkip, its input may be finished although it fails.
+func (o *outputs) during(ctx context.Context, maySkip bool, handle func(context.Context) error) (err error) {
+	p, call := o.producer, &handlerCall{}
+	p.mu.Lock()
+	o.calls[call] = true
+	p.mu.Unlock()
+	defer func() {
+		mayFinish := maySkip || isDone(err)
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		if delete(o.calls, call); mayFinish {
+			o.marked, o.unseen = p.serial, older(o.unseen, call.unseen)
+		}
+	}()
+	return handle(context.WithValue(ctx, call, true))
+}
 
 // watch notes failures until the returned function is called.
 func (o *outputs) watch() (stop func()) {
@@ -49,16 +77,38 @@ func (o *outputs) isUsed() bool {
 	return o.marked > 0
 }
 
+func older(a, b *batch) *batch {
+	if a == nil || (b != nil && b.serial < a.serial) {
+		return b
+	}
+	return a
+}
+
 func (o *outputs) onUnseen(b *batch) {
-	if o.unseen == nil || b.serial < o.unseen.serial {
-		o.unseen = b
+	if len(o.calls) == 0 || b.serial <= o.marked {
+		o.unseen = older(o.unseen, b)
+	}
+	for call := range o.calls {
+		call.unseen = older(call.unseen, b)
 	}
 }
 
-func (o *outputs) onFlushed() {
-	if !o.isLost() {
-		o.unseen = nil
+// onFlushed returns the failure that the caller of Flush now counts as having seen, or nil.
+func (o *outputs) onFlushed(ctx context.Context) *Error {
+	var seen *batch
+	isAlone := len(o.producer.outputs) == 1 && len(o.calls) <= 1
+	for call := range o.calls {
+		if call.unseen != nil && (isAlone || ctx.Value(call) != nil) {
+			seen, call.unseen = call.unseen, nil
+		}
 	}
+	if id := o.serialHandler.Load(); o.unseen != nil && !o.isLost() && (isAlone || id == nil || *id == goroutineID()) {
+		seen, o.unseen = cmp.Or(seen, o.unseen), nil
+	}
+	if seen == nil {
+		return nil
+	}
+	return seen.err
 }
 
 func (o *outputs) isLost() bool { return o.unseen != nil && o.unseen.serial <= o.marked }

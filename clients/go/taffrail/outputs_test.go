@@ -89,3 +89,33 @@ func TestTheCallbackOfAFailedRecordMayCommit(t *testing.T) {
 	must(0, consumer.Close(ctx))
 	expectLeftAt(t, client, topic, 3)
 }
+
+func TestAFlushShowsAFailureOnlyToItsOwnHandler(t *testing.T) {
+	for _, senderFlushes := range []bool{false, true} {
+		ctx, client, topic, out := withOutput(t)
+		sent, flushed := make(chan struct{}), make(chan struct{})
+		consumer := client.NewConsumer([]string{topic}, topic)
+		err := consumer.Process(ctx, ProcessOptions{Concurrency: 2}, func(ctx context.Context, r *Record) error {
+			switch r.Offset {
+			case 0:
+				must(0, client.SendAsync(ctx, out, Record{}, nil))
+				close(sent)
+				if await(ctx, flushed, time.Minute); senderFlushes {
+					expectEqual(t, client.Flush(ctx) != nil, true)
+				}
+			case 1:
+				await(ctx, sent, time.Minute)
+				expectEqual(t, client.Flush(ctx) != nil, true)
+				close(flushed)
+			}
+			return stopAtLast(r)
+		})
+		if senderFlushes {
+			expectError(t, err, nil)
+			expectLeftAt(t, client, topic, 3)
+		} else {
+			expectLoss(t, err, out)
+			expectLeftAt(t, client, topic, 0)
+		}
+	}
+}

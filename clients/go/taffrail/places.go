@@ -3,17 +3,14 @@
 package taffrail
 
 import (
-	"context"
 	"slices"
 
 	pb "taffrail.io/api/taffrail/v1"
 )
 
-// A workPlace runs one task at a time. Its context lasts until a task is lost, so that work which a
-// handler leaves behind does not end with that handler.
+// A workPlace runs one task at a time.
 type workPlace struct {
-	ctx    context.Context
-	cancel context.CancelCauseFunc
+	ctx    *taskContext
 	task   *pb.Task // nil while it is free
 	isLost bool
 }
@@ -43,7 +40,7 @@ func (all workPlaces) lose(response *pb.WorkResponse) (lost []*pb.Task) {
 		}
 		if slices.Contains(response.GetLost(), p.task.GetId()) || again[recordOf(p.task)] {
 			p.isLost, lost = true, append(lost, p.task)
-			p.cancel(ErrTaskLost)
+			p.ctx.cancel(ErrTaskLost)
 		}
 	}
 	return lost

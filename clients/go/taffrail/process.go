@@ -37,7 +37,7 @@ func (c *Consumer) Process(ctx context.Context, options ProcessOptions, handle H
 	case options.Concurrency <= 1:
 		return c.runSerially(ctx, f, handle)
 	}
-	p := &pool{consumer: c, failures: f, handle: guarded(f, handle), size: options.Concurrency, lanes: map[*holding]*lane{}}
+	p := &pool{consumer: c, failures: f, handle: underPolicy(f, handle), size: options.Concurrency, lanes: map[*holding]*lane{}}
 	return c.loop(ctx, concurrent, f.prepare, func() error { return p.run(ctx) })
 }
 
@@ -187,5 +187,7 @@ func (p *pool) work(ctx context.Context, j job, worker chan job) {
 		return
 	}
 	record.copyBytes()
-	result = p.failures.after(ctx, p.handle(ctx, &record), j.failures, j.lane.loan, j.chunk, j.index)
+	maySkip := p.failures.policy.OnFailure == Skip
+	err := p.consumer.subscription.outputs.during(ctx, maySkip, func(ctx context.Context) error { return p.handle(ctx, &record) })
+	result = p.failures.after(ctx, err, j.failures, j.lane.loan, j.chunk, j.index)
 }

@@ -81,7 +81,7 @@ func (p *producer) flush(ctx context.Context) error {
 	if !awaitAll(ctx, parked) || !awaitAll(ctx, batches) {
 		return fromContext(ctx, true)
 	}
-	return p.takeUnobserved()
+	return p.takeFailure(ctx)
 }
 
 // hurry ends the lingering. It returns the ends of all batches, and of all waits for a topic.
@@ -100,11 +100,14 @@ func (p *producer) hurry() (batches, parked []chan struct{}) {
 	return batches, parked
 }
 
-func (p *producer) takeUnobserved() error {
+func (p *producer) takeUnobserved() error { return p.takeFailure(context.Background()) }
+
+// takeFailure returns a failure that is new to the program, or to the handler with this context.
+func (p *producer) takeFailure(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for each := range p.outputs {
-		each.onFlushed()
+		p.unobserved = cmp.Or(p.unobserved, each.onFlushed(ctx))
 	}
 	err := p.unobserved
 	if p.unobserved = nil; err != nil {

@@ -29,7 +29,8 @@ type Task struct {
 type TaskHandler func(ctx context.Context, task *Task) error
 
 // ErrTaskLost is the [context.Cause] of a handler's context when the queue has taken its task away,
-// as after the queue's timeout. The handler should return an error, because nil counts as success.
+// as after the queue's timeout. From then on, nil counts as success only if the handler has neither
+// called the context's Done, as most functions that take a context do, nor got an error from its Err.
 var ErrTaskLost = errors.New("taffrail: the task is lost")
 
 // Work passes the tasks of a work queue to at most so many handlers at a time, up to 1,000. It
@@ -115,8 +116,6 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 func (w *worker) serve(ctx context.Context, p *workPlace) {
 	w.handlers.enter()
 	defer w.handlers.exit()
-	p.ctx, p.cancel = context.WithCancelCause(ctx)
-	defer func() { p.cancel(nil) }()
 	for task := w.next(ctx, p); task != nil; task = w.next(ctx, p) {
 		w.attempt(ctx, p, task)
 	}
@@ -132,26 +131,31 @@ func (w *worker) next(ctx context.Context, p *workPlace) *pb.Task {
 	}
 	if w.err == nil {
 		p.task, w.waiting[0], w.waiting = w.waiting[0], nil, w.waiting[1:]
+		p.ctx = newTaskContext(ctx)
 	}
 	return p.task
 }
 
-func (w *worker) free(ctx context.Context, p *workPlace) {
+func (w *worker) free(p *workPlace) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p.isLost {
-		p.ctx, p.cancel = context.WithCancelCause(ctx)
-	}
-	p.task, p.isLost = nil, false
+	*p = workPlace{}
 }
 
 func (w *worker) attempt(ctx context.Context, p *workPlace, task *pb.Task) {
 	err := errNoReturn // stays after runtime.Goexit
 	defer func() {
-		w.free(ctx, p)
+		w.free(p)
 		w.report(ctx, task, err)
 	}()
-	err = w.handle(p.ctx, taskOf(task))
+	err = w.settler.outputs.during(p.ctx, false, func(ctx context.Context) error {
+		result := w.handle(ctx, taskOf(task))
+		if isDone(result) && p.ctx.isCutOff() {
+			w.stop(result)
+			return fmt.Errorf("%w, and its handler may have returned early", ErrTaskLost)
+		}
+		return result
+	})
 }
 
 func (w *worker) report(ctx context.Context, task *pb.Task, err error) {

@@ -57,3 +57,46 @@ func TestARejectionOrAPanicBecomesADeadLetter(t *testing.T) {
 		expectLeftAt(t, client, topic, 3)
 	}
 }
+
+func TestATaskThatIsCutOffRunsAgain(t *testing.T) {
+	ctx, client, topic, _ := withOutput(t)
+	must(0, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic, TimeoutMs: 1000, BackoffMs: 200}, Earliest()))
+	var finished context.Context
+	must(0, client.Work(ctx, topic, func(ctx context.Context, task *Task) error {
+		if task.Record.Offset < 2 {
+			finished = ctx
+		} else if task.Attempt == 1 {
+			<-ctx.Done()
+		} else {
+			return ErrStop
+		}
+		return nil
+	}, 1))
+	expectError(t, finished.Err(), nil)
+}
+
+func TestOnlyATaskThatCanKnowOfItsLossIsCutOff(t *testing.T) {
+	ctx := newTaskContext(t.Context())
+	expectError(t, ctx.Err(), nil)
+	ctx.cancel(ErrTaskLost)
+	expectEqual(t, ctx.isCutOff(), false)
+	expectError(t, context.Cause(ctx), ErrTaskLost)
+	expectEqual(t, ctx.isCutOff(), true)
+}
+
+func TestAWorkerThatStopsWhileItOpensSpendsNoAttempt(t *testing.T) {
+	ctx, client, topic, _ := withOutput(t)
+	must(0, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic}, Earliest()))
+	for i := range 10 {
+		brief, cancel := context.WithTimeout(ctx, time.Duration(i*i)*100*time.Microsecond)
+		expectError(t, client.Work(brief, topic, func(ctx context.Context, _ *Task) error {
+			<-ctx.Done()
+			return ctx.Err()
+		}, 3), context.DeadlineExceeded)
+		cancel()
+	}
+	must(0, client.Work(ctx, topic, func(_ context.Context, task *Task) error {
+		expectEqual(t, task.Attempt, 1)
+		return ErrStop
+	}, 1))
+}

@@ -35,6 +35,9 @@ export class Producer {
   #watch?: NodeJS.Timeout;
   #pumpQueued = false;
   #accepting = true;
+  #hasOutputs = false;
+  /** Promises that the senders of waiting records have got, by those that `flush` handles. */
+  readonly #given = new WeakMap<Promise<Stored>, Promise<Stored>>();
   #failed = 0;
   #turnEnd = 0;
 
@@ -98,11 +101,16 @@ export class Producer {
     this.#requireOpen(signal);
     this.#keepTime();
     this.#pumpSoon();
-    return this.#outcome(this.#admission.enqueue(name, entry, signal), signal);
+    const stored = this.#admission.enqueue(name, entry, signal);
+    const given = this.#outcome(stored, signal);
+    if (!signal) this.#given.set(stored, given);
+    return given;
   }
 
   #outcome(stored: Promise<Stored>, signal?: AbortSignal): Promise<Stored> {
-    if (!signal) return stored;
+    // A copy, so that one handler's `flush` does not handle the rejection of another's waiting record. All
+    // records take this step, which keeps their order.
+    if (!signal) return this.#hasOutputs ? stored.then() : stored;
     stored.catch((error) => {
       if (signal.aborted && error !== signal.reason) this.unreported ??= asFailure(error);
     });
@@ -201,11 +209,13 @@ export class Producer {
   /** Like `flush`, but its rejection comes too late to keep the members from committing. */
   flushAtClose(): Promise<void> {
     this.#unhandled.isBlind ||= this.#admission.records > 0;
+    for (const stored of this.#admission.flush()) this.#given.get(stored)?.catch(() => undefined);
     return this.flush();
   }
 
   /** Returns the outputs of a new consumer or worker, which earlier failures do not concern. */
   newOutputs(): Outputs {
+    this.#hasOutputs = true;
     const unhandled = this.#unhandled;
     const earlier = unhandled.latest;
     const isBusy = (): boolean => this.#outbox.buffered + this.#admission.records > 0;

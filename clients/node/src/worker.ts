@@ -26,7 +26,10 @@ export interface Task {
   readonly record: ConsumedRecord;
   /** From 1. */
   readonly attempt: number;
-  /** Aborted when the queue has taken the task away, as after its timeout. The handler should throw then. */
+  /**
+   * Aborted when the queue has taken the task away, as after its timeout. If the handler has read this property,
+   * the attempt then fails even if the handler returns.
+   */
   readonly signal: AbortSignal;
 }
 
@@ -143,13 +146,19 @@ export class Worker implements TaskListener {
   }
 
   async #attempt(task: WireTask, loss: AbortController): Promise<Outcome> {
+    const signal = { isRead: false };
     // The signal is not enumerable, so that a task can be cloned for a worker thread.
     const given = Object.defineProperty({ record: recordOf(task), attempt: task.attempt }, "signal", {
-      get: () => loss.signal,
+      get: () => {
+        signal.isRead = true;
+        return loss.signal;
+      },
     });
     try {
       const result = await this.#calls.run(this.handler, given as Task);
       if (hasPromises(result)) throw new WrongUse(NOT_AWAITED);
+      if (signal.isRead && loss.signal.aborted)
+        throw new Error("the task is lost, and its handler may have returned early");
       return { done: [task.id] };
     } catch (thrown) {
       if (withCauses(thrown).some((each) => each instanceof WrongUse && !(each instanceof NotThrown))) {

@@ -28,6 +28,17 @@ test("a handler learns that its task is lost", options, async (t) => {
   for (const text of [reason.message, log[0]]) assert.match(text, /-0@0 is lost/);
 });
 
+test("a handler that returns at its loss runs again", options, async (t) => {
+  const { work } = await withQueue(t, { timeoutMs: 1000, backoffMs: 200 });
+  assert.equal(
+    await work(
+      async ({ attempt, signal }, end) => (attempt > 1 ? end(attempt) : void (await once(signal, "abort"))),
+      3,
+    ),
+    2,
+  );
+});
+
 test("a wrong outcome spends an attempt, and ends no worker", options, async (t) => {
   const { work } = await withQueue(t, { backoffMs: 1 });
   const last = await work(({ attempt }, end) => {

@@ -78,3 +78,11 @@ test("a task whose output has failed runs again", options, async (t) => {
   await judge.work(topic, handle, 1, { signal: stop.signal });
   assert.equal(stop.signal.reason, 2);
 });
+
+test("a flush does not hide the failure of a record that waits for its topic", options, async (t) => {
+  const { topic, out, committed } = await withOutput(t);
+  const loop = `client.consume("${topic}", { group: "${topic}" })
+    .process(() => (handle(), client.flush().catch(() => {})), { concurrency: 3 })`;
+  assert.match(await errorOf("unhandledRejection", `${out}-missing`, loop), /is not committed/);
+  assert.equal(await committed(), 0);
+});

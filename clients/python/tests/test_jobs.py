@@ -2,6 +2,7 @@
 """Tests that one record cannot stop, starve or use up other work."""
 
 import asyncio
+import contextlib
 import math
 import pickle
 import threading
@@ -35,6 +36,7 @@ class JobsTest(ConsumerCase):
             self.judge.work(self.topic, handle, stop=self.stop)
         self.assertEqual([True, (0, 1)], self.runs)
         self.assertIn("-0@0 is lost", log.output[0])
+        self.assertIn("may have returned early", log.output[1])
 
     def test_a_lost_coroutine_is_cancelled_and_its_worker_continues(self):
         async def handle(task):
@@ -50,6 +52,25 @@ class JobsTest(ConsumerCase):
         with self.assertLogs("taffrail"):
             asyncio.run(main())
         self.assertNotIn((0, 1), self.runs)
+
+    def test_a_handler_that_returns_at_its_loss_runs_again(self):
+        async def handle(task):
+            if task.attempt > 1:
+                self.runs.append(task.record.offset)
+                if len(self.runs) == 3:
+                    self.stop.set()
+                return
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(50)
+
+        async def main():
+            async with taffrail.aio.connect(NODE) as client, asyncio.timeout(40):
+                await client.work(self.topic, handle, 3, stop=self.stop)
+
+        self.judge.create_queue(self.topic, self.topic, timeout_ms=1000, backoff_ms=200)
+        with self.assertLogs("taffrail"):
+            asyncio.run(main())
+        self.assertCountEqual([0, 1, 2], self.runs)
 
     def test_a_wrong_outcome_spends_an_attempt_and_ends_no_worker(self):
         def handle(task):

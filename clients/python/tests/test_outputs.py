@@ -142,6 +142,36 @@ class OutputsTest(ConsumerCase):
             consumer.process(handle, backoff=0)
         self.assert_leaves_at(3)
 
+    def test_a_skipped_input_depends_on_its_outputs(self):
+        def handle(_):
+            self.client.send(self.out, "no key")
+            raise taffrail.Reject()
+
+        with (
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"),
+            self.consume() as consumer,
+        ):
+            consumer.process(handle, on_failure="skip")
+        self.assert_leaves_at(0)
+
+    def test_each_handler_gets_a_shared_failure_from_its_flush(self):
+        sent, turn, raised = threading.Barrier(3), threading.Lock(), []
+
+        def handle(record):
+            self.client.send(self.out, "no key")
+            sent.wait(50)
+            with turn:
+                try:
+                    self.client.flush()
+                except taffrail.TaffrailError:
+                    raised.append(record.offset)
+            consumer.stop()
+
+        with self.consume() as consumer:
+            consumer.process(handle, concurrency=3)
+        self.assertCountEqual([0, 1, 2], raised)
+        self.assert_leaves_at(3)
+
     def test_the_callback_of_a_failed_record_may_commit(self):
         stored = []
         with self.consume(auto_commit=False) as consumer:

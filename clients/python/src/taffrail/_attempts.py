@@ -8,7 +8,8 @@ class Attempt:
     """Call of a handler. Its thread or task writes it, and any thread may read it."""
 
     is_running = True
-    has_finished_input = False  # it has returned, or has committed by hand
+    awaits_verdict = False  # it has failed, and the policy may yet skip its input
+    has_finished_input = False  # it has returned or committed by hand, or its input is skipped
 
 
 latest: contextvars.ContextVar[Attempt | None] = contextvars.ContextVar("attempt", default=None)
@@ -17,6 +18,13 @@ latest: contextvars.ContextVar[Attempt | None] = contextvars.ContextVar("attempt
 def begin() -> Attempt:
     latest.set(attempt := Attempt())
     return attempt
+
+
+def judge(is_skipped: bool) -> None:
+    """Notes the fate of the input of the caller's failed attempt."""
+    if attempt := latest.get():
+        attempt.has_finished_input |= is_skipped
+        attempt.awaits_verdict = False
 
 
 def running() -> Attempt | None:

@@ -62,6 +62,11 @@ class Batch:
     def failure(self) -> TaffrailError | None:
         return self.error and _errors.with_outcome(self.error, self.error.maybe_stored)
 
+    def unaware(self) -> set[Attempt]:
+        """Returns the running handlers that have not got the result of one of their records."""
+        senders = (each for at, each in enumerate(self.attempts) if at not in self.seen)
+        return {each for each in senders if each and each.is_running}
+
     def listen(self, index: int, extra: "Extra") -> None:
         for at, end_span in enumerate(extra.spans, index):
             self.listeners.append((at, end_span))

@@ -20,7 +20,7 @@ class Outputs:
 
     A failure counts as seen if `result` or a callback has it. One that `flush` raises counts
     only if no input was finished since the record was sent, because that input would be lost.
-    The records of a handler matter only once it has succeeded, because it is retried otherwise.
+    The records of a handler matter only once it has succeeded, or its input is skipped.
     """
 
     def __init__(self, producer: Producer) -> None:
@@ -61,7 +61,7 @@ class Outputs:
             senders = [
                 each
                 for each in self._producer.unseen(batch)
-                if not each or each.is_running or each.has_finished_input
+                if not each or each.is_running or each.awaits_verdict or each.has_finished_input
             ]
             if not senders:
                 self._failed.discard(batch)

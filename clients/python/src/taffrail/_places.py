@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
 """Handlers that run in a worker, and which of them have lost their tasks."""
 
+import asyncio
 from collections.abc import Callable
 
-from taffrail._tasks import task_of
+from taffrail._tasks import Loss, task_of
 from taffrail.v1 import queue_service_pb2 as wire
 
 
@@ -13,7 +14,12 @@ class Place:
     def __init__(self, task: wire.Task) -> None:
         self.id, self.name, self.task = task.id, _name_of(task), task_of(task)
         self.is_lost = False
+        self.loss = vars(self.task)["lost"] = Loss()
         self.cancel: Callable[[], object] = lambda: None
+
+    def cut_off(self, handler: asyncio.Task[BaseException | None]) -> None:
+        if handler.cancel():
+            self.loss.is_known = True
 
 
 class Places:

@@ -275,10 +275,15 @@ class Producer:
 
     def raise_unseen(self) -> None:
         """Raises the first failure that no result and no callback has reported."""
-        batches = [batch for batch in self._sender.unseen[:] if batch.reported < batch.count]
+        caller = _attempts.running()
+        batches = [
+            batch
+            for batch in self._sender.unseen[:]
+            if batch.reported < batch.count or caller in batch.unaware()
+        ]
         for witness in self._sender.live_witnesses():
             witness.review()
-        own = None, _attempts.running()  # other handlers learn nothing from this call
+        own = None, caller  # other handlers learn nothing from this call
         for batch in batches:
             batch.reported = batch.count
             batch.seen.update(at for at, each in enumerate(batch.attempts) if each in own)

@@ -225,7 +225,9 @@ class Sender:
             self._intake.expire(self.connection.failure, now)
             if stuck and not self._outbox.active:  # the outage lasts until a probe is answered
                 self.connection.failure = stuck
-            self.unseen = [batch for batch in self.unseen if batch.reported < batch.count]
+            self.unseen = [
+                batch for batch in self.unseen if batch.reported < batch.count or batch.unaware()
+            ]
             dropped = self._drops.take(now)
         for link in ending:
             self._streams.cancel(link)
@@ -250,7 +252,7 @@ class Sender:
             if self._is_ending:  # `close` raises for what it cuts off, despite callbacks
                 batch.reported = 0
                 batch.seen.clear()
-            if batch.reported < batch.count:
+            if batch.reported < batch.count or batch.unaware():
                 self.unseen[_MAX_UNSEEN_FAILURES - 1 :] = [batch]
             if len(batch.seen) < batch.count:
                 for witness in self.live_witnesses():

@@ -17,12 +17,29 @@ class _Fields(NamedTuple):
     attempt: int
 
 
+class Loss(threading.Event):
+    """Event that notes whether the handler has learnt of it, and so may have ended early."""
+
+    is_known = False
+
+    def is_set(self) -> bool:
+        return self.wait(0)
+
+    def wait(self, timeout: float | None = None) -> bool:
+        if is_set := super().wait(timeout):
+            self.is_known = True
+        return is_set
+
+
 class Task(_Fields):
     """One attempt at a record. `attempt` counts from 1."""
 
     @property
     def lost(self) -> threading.Event:
-        """Set when the queue has taken the task away, as after its timeout. Raise an error then."""
+        """Set when the queue has taken the task away, as after its timeout.
+
+        Once the handler has found it set, the attempt fails even if the handler returns.
+        """
         event: threading.Event = vars(self).setdefault("lost", threading.Event())
         return event
 

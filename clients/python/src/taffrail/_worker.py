@@ -142,7 +142,7 @@ class Worker:
             error: BaseException | None = None
             call = Call(self._handler, place.task)
             try:
-                perform(attempt(call))
+                perform(attempt(call, has_policy=False))
             except BaseException as raised:
                 error = raised
             self._end(place, call, error)
@@ -159,7 +159,7 @@ class Worker:
         while place := await run_async(self._next()):
             call = Call(self._handler, place.task)
             handler = asyncio.create_task(_attempt_async(call))  # so that it is cancelled alone
-            place.cancel = functools.partial(loop.call_soon_threadsafe, handler.cancel)
+            place.cancel = functools.partial(loop.call_soon_threadsafe, place.cut_off, handler)
             if place.is_lost:
                 handler.cancel()
             try:
@@ -186,6 +186,8 @@ class Worker:
             self._places.end(place)
         if isinstance(raised, NotRaised):
             call.error, raised = raised, None
+        if call.error is None and place.loss.is_known:
+            call.error = RuntimeError("the task is lost, and its handler may have returned early")
         if raised is not None:
             self._abort(place, raised)
         elif call.error is None:
@@ -288,7 +290,7 @@ class Worker:
 async def _attempt_async(call: Call) -> BaseException | None:
     """Returns what was raised, because SystemExit in a task would end the event loop at once."""
     try:
-        await perform_async(attempt(call))
+        await perform_async(attempt(call, has_policy=False))
     except BaseException as error:
         return error
     return None

@@ -13,7 +13,10 @@ public record Task(ConsumerRecord record, int attempt) {
      * {@link RejectException}.
      *
      * <p>Its thread is interrupted when the queue takes the task away, as after its timeout. The
-     * handler should throw then, and the worker continues.
+     * attempt has failed then, even if the handler returns, and the worker continues. The interrupt
+     * closes an NIO channel that the handler is using, even one that other tasks share. Until that
+     * handler ends, the worker cannot tell further interrupts of its thread from its own, so only
+     * {@link TaffrailClient#close} is sure to stop a worker with a concurrency of 1.
      */
     @FunctionalInterface
     public interface Handler {

@@ -29,7 +29,7 @@ public final class HandlerCall implements AutoCloseable {
         return CURRENT.get();
     }
 
-    /** Notes that the handler has returned, or has committed by hand. */
+    /** Notes that the handler has returned or committed by hand, or that its input is skipped. */
     public void finishInput() {
         hasFinishedInput = true;
     }

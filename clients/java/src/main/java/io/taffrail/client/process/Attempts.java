@@ -37,16 +37,17 @@ final class Attempts implements AutoCloseable {
 
     /** Calls the handler once. Never throws. */
     Outcome attempt(Schedule.Task task) {
-        try {
-            return call(task.records(), task.failures());
+        try (HandlerCall call = HandlerCall.begin()) {
+            return call(call, task.records(), task.failures());
         } catch (InterruptedException | RuntimeException | Error e) {
             return new Outcome.Fatal(e);
         }
     }
 
-    private Outcome call(List<ConsumerRecord> records, long failures) throws InterruptedException {
+    private Outcome call(HandlerCall call, List<ConsumerRecord> records, long failures)
+            throws InterruptedException {
         SavedBytes saved = new SavedBytes(records);
-        try (HandlerCall call = HandlerCall.begin()) {
+        try {
             handler.handle(records);
             call.finishInput();
         } catch (StackOverflowError e) { // as from a deeply nested record
@@ -137,6 +138,9 @@ final class Attempts implements AutoCloseable {
         Optional<String> topic = policy.retry().deadLetterTopic();
         if (topic.isPresent() && !deadLetters.store(record, failures, error)) {
             return new Outcome.Again(Duration.ZERO, failures, false);
+        }
+        if (topic.isEmpty()) {
+            HandlerCall.current().finishInput();
         }
         (topic.isPresent() ? counters.deadLetters : counters.skipped).increment();
         LOG.error(

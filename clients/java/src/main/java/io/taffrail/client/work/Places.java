@@ -17,7 +17,7 @@ final class Places {
         final Task task;
         final String name;
         private final Thread thread = Thread.currentThread();
-        private boolean isLost;
+        boolean isLost; // constant once the place is free
         private boolean isInterrupted; // for its loss
 
         private Place(Task task) {

@@ -20,6 +20,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -175,6 +176,13 @@ public final class Worker implements TaskStream.Listener {
         String id = place.task.getId();
         Optional<Throwable> thrown = call(task);
         boolean interruptStops = free(place);
+        if (thrown.isEmpty() && place.isLost) {
+            // Neither the flag nor the time shows whether the interrupt has cut the work short.
+            thrown =
+                    Optional.of(
+                            new CancellationException(
+                                    "the task is lost, and its handler may have returned early"));
+        }
         boolean isInterrupted = Thread.interrupted();
         Optional<Throwable> interrupt = thrown.filter(InterruptedException.class::isInstance);
         if (thrown.isPresent() && isFatal(thrown.get())) {

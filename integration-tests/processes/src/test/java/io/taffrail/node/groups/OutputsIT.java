@@ -6,11 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.GroupConsumer;
+import io.taffrail.client.OnFailure;
 import io.taffrail.client.Processor;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.RecordMetadata;
+import io.taffrail.client.RejectException;
+import io.taffrail.client.RetrySettings;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.node.NodeProcess;
@@ -134,6 +137,24 @@ class OutputsIT {
                 });
         assertThat(calls).hasValue(2);
         assertThat(lag()).isZero();
+    }
+
+    @Test
+    void aSkippedInputDependsOnItsOutputs() {
+        Processor processor =
+                client.newProcessor(
+                        name,
+                        List.of(name),
+                        RetrySettings.defaults().withOnFailure(OnFailure.SKIP));
+        Processor.Handler handler =
+                record -> {
+                    var unused = sendWrong();
+                    producer.flush();
+                    throw new RejectException("invalid");
+                };
+        assertThatThrownBy(() -> processor.process(1, handler))
+                .hasMessageContainingAll(out, "is not committed");
+        assertThat(lag()).isOne();
     }
 
     @Test

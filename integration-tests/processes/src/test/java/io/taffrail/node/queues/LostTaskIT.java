@@ -3,6 +3,7 @@ package io.taffrail.node.queues;
 
 import static io.taffrail.client.TaffrailClient.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -16,7 +17,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -59,5 +62,64 @@ class LostTaskIT {
         }
         assertThat(begun).hasSize(3);
         assertThat(Thread.interrupted()).isFalse();
+    }
+
+    @Test
+    void aHandlerThatReturnsAtItsInterruptRunsAgain(NodeProcess node) throws InterruptedException {
+        List<Integer> attempts = new ArrayList<>();
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            Runnable stop = client::close;
+            client.work(
+                    queueOfOne(client, Duration.ofSeconds(1)),
+                    task -> {
+                        attempts.add(task.attempt());
+                        if (task.attempt() > 1) {
+                            stop.run();
+                            return;
+                        }
+                        try {
+                            new CountDownLatch(1).await();
+                        } catch (InterruptedException e) {
+                            Thread.currentThread().interrupt();
+                        }
+                    },
+                    1);
+        }
+        assertThat(attempts).containsExactly(1, 2);
+    }
+
+    @Test
+    void aWorkerThatStopsWhileItOpensSpendsNoAttempt(NodeProcess node) throws InterruptedException {
+        List<Integer> attempts = new ArrayList<>();
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            String name = queueOfOne(client, Duration.ofHours(1));
+            for (int i = 0; i < 10; i++) {
+                CompletableFuture.delayedExecutor(
+                                100L * i * i, TimeUnit.MICROSECONDS, Runnable::run)
+                        .execute(Thread.currentThread()::interrupt);
+                assertThatThrownBy(
+                                () -> client.work(name, task -> new CountDownLatch(1).await(), 1))
+                        .isInstanceOf(InterruptedException.class);
+            }
+            Runnable stop = client::close;
+            client.work(
+                    name,
+                    task -> {
+                        attempts.add(task.attempt());
+                        stop.run();
+                    },
+                    1);
+        }
+        assertThat(attempts).containsExactly(1);
+    }
+
+    private static String queueOfOne(TaffrailClient client, Duration timeout) {
+        String name = "lost-" + UUID.randomUUID();
+        await(client.admin().createTopic(NewTopic.named(name).withPartitionCount(1)));
+        await(client.newProducer().send(ProducerRecord.of(name, "job")));
+        QueueSettings settings =
+                QueueSettings.of(name).withTimeout(timeout).withBackoff(Duration.ofMillis(200));
+        await(client.admin().createQueue(name, settings, StartFrom.earliest()));
+        return name;
     }
 }
