@@ -65,7 +65,7 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 		isStop := isOnlyStop(err)
 		last := c.end(context.WithoutCancel(ctx), isStop || (err != nil && errors.Is(err, ctx.Err())))
 		if isStop {
-			err = last
+			err = cmp.Or(last, c.lostOutput(ctx))
 		} else if last != nil {
 			err = errors.Join(err, last)
 		}
@@ -77,6 +77,15 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 		err = step()
 	}
 	return err
+}
+
+// lostOutput returns the failure of an output that has prevented a commit, such as the last one.
+func (c *Consumer) lostOutput(ctx context.Context) error {
+	s, isLost := c.subscription, false
+	if s.locked(func(*inbox) { isLost = s.isLost }); isLost {
+		return s.outputs.wait(ctx)
+	}
+	return nil
 }
 
 // await runs the callbacks of the assignment, until ready reports true or the loop must end. It calls
