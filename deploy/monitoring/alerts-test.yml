@@ -500,6 +500,8 @@ tests:
         values: 0 1x7
       - series: taffrail_kafka_unreadable_partitions{instance="n1:9652"}
         values: 0 1x3
+      - series: taffrail_health_findings{cluster="tier_objects_kept", kind="tier_objects_kept"}
+        values: 0 1x17
       - series: taffrail_health_findings{cluster="kafka_batch_limit", kind="kafka_batch_limit"}
         values: 0 1x17
       - series: taffrail_queue_dead_letters{instance="n1:9652", queue="mail"}
@@ -581,6 +583,13 @@ tests:
         eval_time: 3m
         exp_samples:
           - labels: ALERTS{alertname="TaffrailKafkaConsumersStopped", alertstate="firing", severity="critical", instance="n1:9652"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailTierObjectsKept", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailTierObjectsKept"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailTierObjectsKept", alertstate="firing", severity="warning", cluster="tier_objects_kept"}
             value: 1
       - expr: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing"}
         eval_time: 15m

@@ -338,6 +338,18 @@ groups:
             STORE` checks all objects.
           manual: docs/operations.md#taffrailtierstorefailing
 
+      - alert: TaffrailTierObjectsKept
+        expr: max by (cluster) (taffrail_health_findings{kind="tier_objects_kept"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: The object store has deleted records again, and the brokers keep them.
+          description: Somebody has put them back, or an upload arrived late. They take space until you decide.
+          runbook: >-
+            `taffrail cluster health` names the tier or the partition, and how to restore or delete the objects.
+          manual: docs/operations.md#taffrailtierobjectskept
+
       - alert: TaffrailCertificateExpiresSoon
         expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
         for: 5m

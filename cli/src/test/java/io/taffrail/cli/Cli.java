@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -52,11 +53,15 @@ public final class Cli {
 
     /** Runs the program as if a person had typed it, and then this answer. */
     public static Result runTyped(String answer, String... args) {
+        return runTyped(new ByteArrayInputStream(answer.getBytes(UTF_8)), args);
+    }
+
+    public static Result runTyped(InputStream answer, String... args) {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         ByteArrayOutputStream err = new ByteArrayOutputStream();
         Streams streams =
                 new Streams(
-                        new ByteArrayInputStream(answer.getBytes(UTF_8)),
+                        answer,
                         new StandardOutput(out),
                         new StandardError(new PrintStream(err, true, UTF_8)),
                         true,

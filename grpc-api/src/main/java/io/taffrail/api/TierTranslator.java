@@ -179,6 +179,8 @@ public final class TierTranslator {
             proto.getRetiredBuilder()
                     .setTierId(toProto(retired.tierId()))
                     .setTimeMs(retired.timeMs());
+        } else if (change instanceof TierChange.DeletionBegun begun) {
+            proto.setDeletingTierId(toProto(begun.tierId()));
         } else if (change instanceof TierChange.Forgotten forgotten) {
             proto.setForgottenTierId(toProto(forgotten.tierId()));
         }
@@ -203,6 +205,8 @@ public final class TierTranslator {
                             new TierChange.Retired(
                                     toTierId(proto.getRetired().getTierId()),
                                     proto.getRetired().getTimeMs());
+                    case DELETING_TIER_ID ->
+                            new TierChange.DeletionBegun(toTierId(proto.getDeletingTierId()));
                     case FORGOTTEN_TIER_ID ->
                             new TierChange.Forgotten(toTierId(proto.getForgottenTierId()));
                     case CHANGE_NOT_SET -> null;

@@ -28,6 +28,7 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
+import io.taffrail.tier.bucket.BareTier;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.Loss;
@@ -80,7 +81,11 @@ final class RestoreMethod {
         this.bucket = new Bucket(RetryingStore.withBackoff(access.store()), access.threads());
     }
 
-    CompletableFuture<RestoreTopicResponse> restore(RestoreTopicRequest request) {
+    CompletableFuture<RestoreTopicResponse> restore(RestoreTopicRequest given) {
+        RestoreTopicRequest request =
+                given.toBuilder()
+                        .putAllConfigs(SettingUnits.converted(given.getConfigsMap()))
+                        .build();
         Optional<TierId> asked = TopicChangeChecks.check(request);
         MetadataImage image = view.image();
         LowFeatureLevel.refusal(image, FeatureLevel.TIERS, "tiered topics")
@@ -103,13 +108,31 @@ final class RestoreMethod {
                                                 .admit(request.getValidateOnly(), atMost)
                                                 .thenCompose(
                                                         admitted ->
-                                                                choose(
-                                                                        contents,
-                                                                        request.getTopic(),
-                                                                        asked)))
-                        .thenCompose(bucket::describe)
+                                                                source(contents, request, asked)))
                         .thenCompose(source -> create(request, source, deadlineNanos));
         return admission.within(restored, atMost);
+    }
+
+    private CompletableFuture<StoredTopic> source(
+            Bucket.Contents contents, RestoreTopicRequest request, Optional<TierId> asked) {
+        if (!request.getAcceptLoss()
+                || asked.filter(contents.unreadable()::containsKey).isEmpty()) {
+            return choose(contents, request.getTopic(), asked).thenCompose(bucket::describe);
+        }
+        TierId tierId = asked.orElseThrow();
+        if (view.image().tiers().topics().values().stream()
+                .anyMatch(topic -> topic.tier().owned().contains(tierId))) {
+            throw StoreAdmission.refusal(
+                    "the tier %s belongs to a topic of this cluster".formatted(tierId));
+        }
+        return BareTier.describe(bucket, tierId, request.getTopic())
+                .thenApply(
+                        found ->
+                                found.orElseThrow(
+                                        () ->
+                                                StoreAdmission.refusal(
+                                                        "the tier %s has no intact record"
+                                                                .formatted(tierId))));
     }
 
     private CompletableFuture<Bucket.Folder> choose(

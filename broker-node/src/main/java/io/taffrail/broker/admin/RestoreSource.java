@@ -40,7 +40,7 @@ final class RestoreSource {
                         .findFirst();
         if (unreadable.isPresent()) {
             throw StoreAdmission.refusal(
-                    "the tier %s cannot be read, and may be the topic's: %s. To restore another tier, name it; 'taffrail tier list' shows them"
+                    "the tier %s cannot be read, and may be the topic's: %s. To restore another tier, name it; 'taffrail tier list' shows them. To rebuild this one, give --tier and --accept-loss"
                             .formatted(
                                     unreadable.get(), contents.unreadable().get(unreadable.get())));
         }

@@ -170,7 +170,7 @@ public final class StorageMethod {
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         compactionProblem().ifPresent(response::setCompactionProblem);
-        response.addAllDiskNotices(otherNotices.get());
+        response.addAllDiskNotices(otherNotices.get()).addAllDiskNotices(tiers.notices());
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")

@@ -104,6 +104,11 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
     }
 
     private Optional<TierDeletion.State> deletionOf(TierId tierId) throws StoreException {
-        return new TierDeletion(store, tierId, image.tiers().retired().get(tierId)).look();
+        TierDeletion deletion =
+                new TierDeletion(store, tierId, image.tiers().retired().get(tierId));
+        if (image.tiers().deleting().contains(tierId)) {
+            deletion.assumeBegun();
+        }
+        return deletion.look();
     }
 }

@@ -59,7 +59,7 @@ public final class BrokerTiers implements AutoCloseable {
         this.commits = new CommitSender(environment);
 
         this.health = new TierHealth(environment.brokerId(), this::leaders, environment.clock());
-        this.retired = new RetiredTiers(environment, this.store, commits, health.retirements());
+        this.retired = new RetiredTiers(environment, this.store, commits, health);
         this.lookNanos = environment.clock().nanoTime();
         this.checkNanos = lookNanos;
     }
@@ -87,6 +87,7 @@ public final class BrokerTiers implements AutoCloseable {
             ticks = null;
             health.checks().succeeded();
             health.retirements().succeeded();
+            health.onKept(List.of());
         }
     }
 

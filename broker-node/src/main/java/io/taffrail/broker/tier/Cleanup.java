@@ -5,10 +5,13 @@ import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.model.Clock;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.ManifestUpdate;
+import io.taffrail.tier.write.ReturnedHistory;
 import io.taffrail.tier.write.Sweep;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Deletions of one leader in the store (S6). They follow each commit. A sweep finds what failures
@@ -29,6 +32,13 @@ final class Cleanup {
     private boolean sweepsAfterCommit = true; // the objects of former leaders lie below it then
     private long sweepNanos;
     private volatile List<ObjectKey> missing = List.of();
+    private volatile Optional<ObjectKey> returned = Optional.empty();
+    private volatile long clearedOffset;
+    private long offsetToNote;
+    private boolean hasSwept;
+    private boolean hasBacklog = true; // of deletions, which only a sweep finds
+
+    private record Swept(List<ObjectKey> missing, Optional<ObjectKey> returned) {}
 
     Cleanup(PartitionTier tier, StoreWork work) {
         this.tier = tier;
@@ -53,10 +63,15 @@ final class Cleanup {
     }
 
     void onCommitted(ManifestUpdate.Written written, TopicTier place) {
+        hasBacklog |= !obsolete.isEmpty();
         obsolete =
                 written.obsolete().stream()
                         .filter(key -> place.owned().contains(key.name().tierId()))
                         .toList();
+        if (written.needsSweep()
+                || obsolete.stream().filter(key -> key.kind() == ObjectKey.Kind.DATA).count() > 1) {
+            offsetToNote = written.manifest().getLogStartOffset();
+        }
         if (sweepsAfterCommit || written.needsSweep() || !missing.isEmpty()) {
             sweepsAfterCommit = false;
             sweepIn(Duration.ZERO);
@@ -74,23 +89,51 @@ final class Cleanup {
         }
         if (clock.nanoTime() - sweepNanos >= 0) {
             obsolete = List.of();
+            hasBacklog = true;
             sweepIn(SWEEP_AGAIN);
             work.upload(
-                    () -> Sweep.partition(tier.objects(), facts.tier(), committed),
-                    this::onSwept,
+                    () -> sweep(facts.tier(), committed),
+                    swept -> onSwept(swept, committed),
                     trouble);
         } else if (!obsolete.isEmpty()) {
-            delete(obsolete);
+            delete(obsolete, committed);
             obsolete = List.of();
         }
     }
 
-    private void onSwept(List<ObjectKey> lacking) {
-        missing = lacking;
-        sweepIn(lacking.isEmpty() ? interval : SWEEP_AGAIN);
+    /** Deletes nothing while a backup lies beside the partition. Blocks. */
+    private Swept sweep(TopicTier place, TierManifest committed) throws StoreException {
+        Optional<ObjectKey> found =
+                ReturnedHistory.find(
+                        tier.objects(),
+                        place,
+                        committed,
+                        Math.max(clearedOffset, committed.getClearedOffset()));
+        return new Swept(
+                found.isPresent()
+                        ? Sweep.missing(tier.objects(), place, committed)
+                        : Sweep.partition(tier.objects(), place, committed),
+                found);
     }
 
-    private void delete(List<ObjectKey> keys) {
+    private void onSwept(Swept swept, TierManifest committed) {
+        missing = swept.missing;
+        returned = swept.returned;
+        hasSwept = true;
+        onDeleted(committed, returned.isPresent());
+        sweepIn(missing.isEmpty() && returned.isEmpty() ? interval : SWEEP_AGAIN);
+    }
+
+    private void onDeleted(TierManifest committed, boolean leavesBacklog) {
+        hasBacklog = leavesBacklog;
+        if (!hasBacklog) {
+            clearedOffset = committed.getLogStartOffset();
+        }
+    }
+
+    private void delete(List<ObjectKey> keys, TierManifest committed) {
+        boolean hadBacklog = hasBacklog;
+        hasBacklog = true;
         long plannedNanos = sweepNanos;
         sweepNanos =
                 Math.min(sweepNanos - clock.nanoTime(), SWEEP_AGAIN.toNanos())
@@ -102,7 +145,10 @@ final class Cleanup {
                     }
                     return keys;
                 },
-                deleted -> sweepNanos = plannedNanos,
+                deleted -> {
+                    sweepNanos = plannedNanos;
+                    onDeleted(committed, hadBacklog);
+                },
                 trouble);
     }
 
@@ -116,6 +162,29 @@ final class Cleanup {
     /** Returns whether the store has lost this manifest, which the leader can write again. */
     boolean lacks(TierManifest manifest) {
         return manifest.hasName() && missing.contains(ObjectKey.of(manifest));
+    }
+
+    /** Returns whether a sweep has found all needed objects. */
+    boolean hasFoundAll() {
+        return hasSwept && missing.isEmpty();
+    }
+
+    /** Returns the manifest of a backup that was put back. Any thread. */
+    Optional<ObjectKey> returned() {
+        return returned;
+    }
+
+    /** Returns the log start below which this leader has deleted all objects. Any thread. */
+    long clearedOffset() {
+        return clearedOffset;
+    }
+
+    /**
+     * Returns whether several objects were deleted at once, which the next leader must know even if
+     * no upload follows.
+     */
+    boolean needsNote(TierManifest committed) {
+        return committed.getClearedOffset() < offsetToNote && offsetToNote <= clearedOffset;
     }
 
     Trouble trouble() {

@@ -10,7 +10,9 @@ import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.tier.TierState;
+import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
+import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.ManifestUpdate;
 import java.io.IOException;
@@ -131,6 +133,7 @@ final class LeaderEntry {
                 && hasGapAt(proof.offset() - 1)) {
             return Optional.empty();
         }
+        requireCopyInStore(state);
         try {
             return Optional.of(withProducers(state));
         } catch (StoreException e) {
@@ -142,6 +145,25 @@ final class LeaderEntry {
                     log.partition(),
                     e.getMessage());
             return Optional.of(LogExport.withoutProducers(state.uploadedEndOffset()));
+        }
+    }
+
+    /** Refuses to give up records that the store of a recovered topic lacks (S16). Blocks. */
+    private void requireCopyInStore(TierState state) throws StoreException {
+        TopicTier place = tier.facts().tier();
+        long from = Math.max(log.logStartOffset(), state.logStartOffset());
+        long end = Math.min(log.logEndOffset(), state.uploadedEndOffset());
+        if (place.former().isEmpty() || from >= end) {
+            return;
+        }
+        PartitionSurvey.Result survey =
+                PartitionSurvey.run(tier.objects(), place.lineageOf(log.partition().partition()));
+        long inheritedEnd = survey.found().map(TierManifest::getInheritedEndOffset).orElse(end);
+        if (survey.loss().isPresent() && survey.lacksAny(from, Math.min(end, inheritedEnd))) {
+            throw new StoreException(
+                    StoreException.Kind.REFUSED,
+                    "%s would have to delete local records that the store lacks. Put the objects back, or stop the broker and move this log's directory away: %s"
+                            .formatted(log.partition(), survey.loss().get().message()));
         }
     }
 

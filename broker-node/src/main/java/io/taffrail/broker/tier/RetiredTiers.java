@@ -4,6 +4,7 @@ package io.taffrail.broker.tier;
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.TierCommand;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.Tiers;
@@ -13,8 +14,10 @@ import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.TierDeletion;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -27,11 +30,14 @@ import org.slf4j.LoggerFactory;
 final class RetiredTiers {
     private static final Logger LOG = LoggerFactory.getLogger(RetiredTiers.class);
     private static final Duration ASK_AGAIN = Duration.ofMinutes(1);
+    private static final Duration NOTE_AGAIN = Duration.ofSeconds(2);
 
     private final TierEnvironment environment;
     private final ObjectStore store;
     private final CommitSender commands;
     private final Trouble trouble;
+    private final TierHealth health;
+    private final long startMs;
 
     private final Map<TierId, Retirement> retirements = new HashMap<>();
 
@@ -45,7 +51,10 @@ final class RetiredTiers {
         /** Time by this broker's clock at which it last found nothing to delete. */
         OptionalLong doneMs = OptionalLong.empty();
 
-        boolean warned;
+        /** Whether it has objects that no topic owns, and that may have been put back. */
+        boolean isKept;
+
+        long askedMs;
 
         Retirement(long retiredMs, TierDeletion deletion) {
             this.retiredMs = retiredMs;
@@ -57,11 +66,13 @@ final class RetiredTiers {
             TierEnvironment environment,
             ObjectStore store,
             CommitSender commands,
-            Trouble trouble) {
+            TierHealth health) {
         this.environment = environment;
         this.store = store;
         this.commands = commands;
-        this.trouble = trouble;
+        this.health = health;
+        this.trouble = health.retirements();
+        this.startMs = environment.clock().wallMs();
     }
 
     /** Starts to empty a tier, if one is due. */
@@ -75,23 +86,72 @@ final class RetiredTiers {
                                         image.tiers().retired().get(each.getKey()),
                                         each.getValue().retiredMs));
         if (!isInCharge(image)) {
+            health.onKept(List.of());
             trouble.succeeded(); // another broker tries it now
             return;
         }
+        long nowMs = environment.clock().wallMs();
+        image.tiers()
+                .retired()
+                .forEach(
+                        (id, retiredMs) ->
+                                retirements.computeIfAbsent(
+                                        id, any -> prepare(id, retiredMs, image, nowMs)));
+        health.onKept(
+                image.tiers().retired().keySet().stream()
+                        .filter(id -> retirements.get(id).isKept)
+                        .toList());
         if (busy || !trouble.mayTry()) {
             return;
         }
-        long nowMs = environment.clock().wallMs();
         image.tiers().retired().entrySet().stream()
+                .filter(each -> !awaitsNote(each.getKey(), image, nowMs))
                 .filter(each -> isDue(each.getKey(), each.getValue(), nowMs))
                 .findFirst()
                 .ifPresent(
                         each ->
                                 empty(
                                         each.getKey(),
-                                        each.getValue(),
-                                        image.tiers().retired().keySet(),
+                                        image,
                                         nowMs - each.getValue() >= Tiers.RETIREMENT.toMillis()));
+    }
+
+    private static boolean notesDeletions(MetadataImage image) {
+        return image.featureLevel() >= FeatureLevel.UNDELETE;
+    }
+
+    /**
+     * Without a note in the metadata, another process may have emptied any tier that was not just
+     * retired.
+     */
+    private Retirement prepare(TierId tierId, long retiredMs, MetadataImage image, long nowMs) {
+        TierDeletion deletion = new TierDeletion(store, tierId, retiredMs);
+        if (!notesDeletions(image) && retiredMs < Math.max(startMs, nowMs - ASK_AGAIN.toMillis())) {
+            deletion.assumeBegun();
+        }
+        return new Retirement(retiredMs, deletion);
+    }
+
+    /**
+     * Asks the controllers to note a deletion that has its record. Returns whether they have yet
+     * to.
+     */
+    private boolean awaitsNote(TierId tierId, MetadataImage image, long nowMs) {
+        Retirement retirement = retirements.get(tierId);
+        if (!notesDeletions(image)
+                || !retirement.deletion.isRecorded()
+                || image.tiers().deleting().contains(tierId)) {
+            return false;
+        }
+        if (Math.abs(nowMs - retirement.askedMs) >= NOTE_AGAIN.toMillis()) {
+            retirement.askedMs = nowMs;
+            TierCommand.Builder command = TierCommand.newBuilder();
+            command.getBeginDeletionBuilder()
+                    .setTierId(TierTranslator.toProto(tierId))
+                    .setTimeMs(retirement.retiredMs);
+            var unused = commands.send(command.build());
+        }
+        return true;
     }
 
     private boolean isInCharge(MetadataImage image) {
@@ -103,30 +163,42 @@ final class RetiredTiers {
 
     private boolean isDue(TierId tierId, long retiredMs, long nowMs) {
         Retirement known = retirements.get(tierId);
-        if (known == null || known.doneMs.isEmpty()) {
+        if (known.doneMs.isEmpty()) {
             return true;
         }
         long lastMs = known.doneMs.getAsLong();
         // An upload that was in progress usually ends within minutes, so the pauses grow with the
         // age.
-        long pauseMs = nowMs - retiredMs >= Tiers.RETIREMENT.toMillis() ? 0 : lastMs - retiredMs;
+        long pauseMs =
+                known.isKept || nowMs - retiredMs >= Tiers.RETIREMENT.toMillis()
+                        ? 0
+                        : lastMs - retiredMs;
         return nowMs - lastMs >= Math.max(ASK_AGAIN.toMillis(), pauseMs);
     }
 
-    private void empty(TierId tierId, long retiredMs, Set<TierId> retired, boolean isLastTime) {
-        Retirement retirement =
-                retirements.computeIfAbsent(
-                        tierId,
-                        id -> new Retirement(retiredMs, new TierDeletion(store, id, retiredMs)));
+    private void empty(TierId tierId, MetadataImage image, boolean isLastTime) {
+        Retirement retirement = retirements.get(tierId);
+        if (image.tiers().deleting().contains(tierId)) {
+            retirement.deletion.assumeBegun();
+        }
         busy = true;
         environment.run(
                 environment.uploaders(),
-                () -> deleteSome(tierId, retirement.deletion, retired, isLastTime),
+                () ->
+                        deleteSome(
+                                tierId,
+                                retirement.deletion,
+                                image.tiers().retired().keySet(),
+                                isLastTime),
                 state -> {
                     busy = false;
                     trouble.succeeded();
-                    if (state != TierDeletion.State.DELETING) {
-                        onDone(tierId, retirement, state, isLastTime);
+                    if (!state.equals(Optional.of(TierDeletion.State.DELETING))) {
+                        onDone(
+                                tierId,
+                                retirement,
+                                state.equals(Optional.of(TierDeletion.State.KEPT)),
+                                isLastTime);
                     }
                     step();
                 },
@@ -141,22 +213,26 @@ final class RetiredTiers {
                 });
     }
 
-    /** Spares a tier that a topic needs which this cluster has not deleted (S14). Blocks. */
-    private TierDeletion.State deleteSome(
+    /**
+     * Spares a tier that a topic needs which this cluster has not deleted (S14), and returns empty
+     * then. Blocks.
+     */
+    private Optional<TierDeletion.State> deleteSome(
             TierId tierId, TierDeletion deletion, Set<TierId> retired, boolean isLastTime)
             throws StoreException {
         if (TakeOverMarker.isOfAnotherCluster(store, tierId, retired)) {
-            return TierDeletion.State.KEPT;
+            LOG.info(
+                    "keeping the objects of the former tier {}, because it was taken over", tierId);
+            return Optional.empty();
         }
         TierDeletion.State state = deletion.step();
         if (isLastTime && state == TierDeletion.State.EMPTIED) {
             deletion.end();
         }
-        return state;
+        return Optional.of(state);
     }
 
-    private void onDone(
-            TierId tierId, Retirement retirement, TierDeletion.State state, boolean isLastTime) {
+    private void onDone(TierId tierId, Retirement retirement, boolean isKept, boolean isLastTime) {
         retirement.doneMs = OptionalLong.of(environment.clock().wallMs());
         retirement
                 .deletion
@@ -167,13 +243,15 @@ final class RetiredTiers {
                                         "cannot note the deletion of the tier {} in the store, so objects that are put back may be deleted again after a restart: {}",
                                         tierId,
                                         why));
-        if (state == TierDeletion.State.KEPT && !retirement.warned) {
-            retirement.warned = true;
+        if (isKept && !retirement.isKept) {
             LOG.warn(
-                    "keeping the objects of the former tier {}, because they were put back or taken over. 'taffrail tier list' shows them, 'taffrail topic restore' restores them, and 'taffrail tier remove' deletes them",
+                    "keeping the objects of the former tier {}, because they may have been put back. 'taffrail tier list' shows them, 'taffrail topic restore' restores them, and 'taffrail tier remove' deletes them",
                     tierId);
         }
-        if (isLastTime) {
+        retirement.isKept = isKept;
+        // A kept tier stays in health. But at a lower level, its retirement would forbid its
+        // restore.
+        if (isLastTime && !(isKept && notesDeletions(environment.cluster().image()))) {
             var unused =
                     commands.send(
                             TierCommand.newBuilder()

@@ -4,6 +4,8 @@ package io.taffrail.broker.tier;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.Clock;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.read.NotLoadedException;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,6 +44,7 @@ public final class TierHealth {
     private final Map<PartitionTier, Damage> damaged =
             Collections.synchronizedMap(new LinkedHashMap<>());
     private final LongAdder damageCount = new LongAdder();
+    private volatile List<TierId> kept = List.of();
 
     TierHealth(int brokerId, Supplier<List<TierLeadership>> leaders, Clock clock) {
         this.brokerId = brokerId;
@@ -157,6 +160,46 @@ public final class TierHealth {
                             "only the brokers have these records, and their disks grow. The store may be slow, a transaction may be open, or tiering was just turned on. 'taffrail topic describe' shows the partitions"));
         }
         return problems;
+    }
+
+    /** Takes the retired tiers whose deletion has stopped (S7). */
+    void onKept(List<TierId> tiers) {
+        kept = tiers;
+    }
+
+    /** Returns notices of objects that stay, because somebody may have put them back. */
+    public List<HealthProblem> notices() {
+        List<HealthProblem> notices = new ArrayList<>();
+        List<TierId> tiers = kept;
+        if (!tiers.isEmpty()) {
+            notices.add(
+                    HealthKind.TIER_OBJECTS_KEPT.problem(
+                            "the store keeps objects of the deleted tier %s%s"
+                                    .formatted(
+                                            tiers.get(0),
+                                            tiers.size() == 1
+                                                    ? ""
+                                                    : " and of " + (tiers.size() - 1) + " more"),
+                            "they were put back, or an upload arrived late. 'taffrail topic restore' restores them, and 'taffrail tier remove' deletes them"));
+        }
+        leaders.get().stream()
+                .flatMap(
+                        leader ->
+                                leader
+                                        .cleanup()
+                                        .returned()
+                                        .map(key -> returned(leader.tier(), key))
+                                        .stream())
+                .findFirst()
+                .ifPresent(notices::add);
+        return notices;
+    }
+
+    private static HealthProblem returned(PartitionTier tier, ObjectKey manifest) {
+        return HealthKind.TIER_OBJECTS_KEPT.problem(
+                "deleted records of %s were put back into the store".formatted(tier.partition()),
+                "they stay, but this topic cannot read them. Copy the backup to another place, and restore it in a second cluster. To let them go, delete "
+                        + tier.objects().describe(manifest));
     }
 
     private HealthProblem storeProblem(String failure, Duration lag) {

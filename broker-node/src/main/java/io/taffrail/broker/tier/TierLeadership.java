@@ -214,6 +214,10 @@ public final class TierLeadership {
                                     visible.get().endOffset(),
                                     nowFor(rule)));
         }
+        if (!prefersStore(facts.entry()) && mayHaveOnlyCopy(facts, manifest)) {
+            wanted.raiseLocalStart(localStart);
+            return;
+        }
         RetentionRule local = facts.localRetention(environment.defaults());
         wanted.raiseLocalStart(
                 prefersStore(facts.entry())
@@ -230,6 +234,16 @@ public final class TierLeadership {
         return partition.isInSalvageEpoch()
                 || partition.replicas().stream()
                         .anyMatch(replica -> tier.broker().isFull(replica.brokerId()));
+    }
+
+    /**
+     * Returns whether this log has records from before a recovery, which the store may lack (S16).
+     */
+    private boolean mayHaveOnlyCopy(TierFacts facts, Optional<TierManifest> manifest) {
+        return !facts.tier().former().isEmpty()
+                && !cleanup.hasFoundAll()
+                && manifest.map(found -> log.logStartOffset() < found.getInheritedEndOffset())
+                        .orElse(true);
     }
 
     private long nowFor(RetentionRule rule) {

@@ -83,7 +83,8 @@ final class Uploads {
         return hasLeftovers
                 || committed.getLogStartOffset() < facts.state().logStartOffset()
                 || !committed.getTopic().equals(work.describe(facts))
-                || cleanup.lacks(committed);
+                || cleanup.lacks(committed)
+                || cleanup.needsNote(committed);
     }
 
     /** Returns whether former leaders have left data. Blocks. */
@@ -193,6 +194,7 @@ final class Uploads {
             if (update == null) {
                 ManifestUpdate next = work.update(previous, facts);
                 stored.forEach(next::add);
+                next.clearedBelow(cleanup.clearedOffset());
                 update = next;
             }
             // Otherwise the log may have been truncated, and a restore may take this manifest.

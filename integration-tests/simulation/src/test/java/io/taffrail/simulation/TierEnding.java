@@ -13,12 +13,8 @@ import io.taffrail.controller.decide.RecoveryDecision;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.Survivor;
-import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.Tiers;
-import io.taffrail.tier.store.StoreException;
-import io.taffrail.tier.write.TierRemoval;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -159,28 +155,10 @@ final class TierEnding {
                 () -> invariants.allManifestsHave(SETTING, value));
         tiers.lateCommits().repeat(); // their manifests end at the same offsets, and are replaced
         cluster.runFor(Duration.ofSeconds(1));
-        requireSwept(this::removeKeptTiers);
-    }
-
-    /**
-     * Acts as the operator whom a broker has warned. The late PUT of {@link #delete} gets no such
-     * help.
-     */
-    private void removeKeptTiers() {
-        try {
-            for (TierId kept : invariants.keptForLatePuts()) {
-                TierRemoval.run(tiers.bucket(), kept, List.of());
-            }
-        } catch (StoreException e) {
-            throw new UncheckedIOException(e);
-        }
+        requireSwept();
     }
 
     private void requireSwept() {
-        requireSwept(() -> {});
-    }
-
-    private void requireSwept(Runnable operator) {
         if (invariants.garbage().isEmpty()) {
             return;
         }
@@ -188,11 +166,7 @@ final class TierEnding {
             stepClocks(Duration.ofHours(3)); // retired tiers are listed after growing pauses
         }
         if (!cluster.runUntil(
-                () -> {
-                    operator.run();
-                    return enough.getAsBoolean() || invariants.garbage().isEmpty();
-                },
-                SWEPT_WITHIN)) {
+                () -> enough.getAsBoolean() || invariants.garbage().isEmpty(), SWEPT_WITHIN)) {
             invariants.violated("4: no manifest needs " + invariants.garbage());
         }
     }
@@ -327,7 +301,8 @@ final class TierEnding {
         readEverything();
     }
 
-    private void recover(ControllerState old) throws IOException {
+    /** Replaces the cluster by one that is recovered from this state. */
+    void startRecovered(ControllerState old) throws IOException {
         stopAllNodes();
         List<Survivor> survivors = new ArrayList<>();
         survivors.add(cluster.controllers().get(0).report(cluster.clusterId(), old.image()));
@@ -349,10 +324,15 @@ final class TierEnding {
                                 new RecoveryDecision.GroupsTopic(
                                         GroupTopic.PARTITIONS, GroupTopic.CONFIGS))
                         .state();
-        boolean isBehind = !old.image().tiers().equals(cluster.image().tiers());
+
         succeedWith(
                 request.newClusterId().toString(),
                 cluster.options().tier().orElseThrow().bug().recovered(old, first));
+    }
+
+    private void recover(ControllerState old) throws IOException {
+        boolean isBehind = !old.image().tiers().equals(cluster.image().tiers());
+        startRecovered(old);
         await("every partition is whole", cluster::isWhole);
         readEverything();
         continueTopic(cluster.clients().history());

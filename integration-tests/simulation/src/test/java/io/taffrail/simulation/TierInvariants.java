@@ -24,8 +24,6 @@ import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
-import io.taffrail.tier.write.TierDeletion;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -42,11 +40,7 @@ import java.util.Set;
 final class TierInvariants implements SimBucket.Listener {
     private record Key(TopicId topicId, int partition) {}
 
-    /** Retirement of a tier, with the keys that it had at that time. */
-    private record Retirement(TierChange.Retired change, List<String> keys) {}
-
     private final SimCluster cluster;
-    private final List<Retirement> retirements = new ArrayList<>();
     private final BucketContents contents = new BucketContents();
     private final Map<Key, UploadedLog> logs = new HashMap<>();
     private final Set<String> everNeeded = new HashSet<>();
@@ -115,10 +109,6 @@ final class TierInvariants implements SimBucket.Listener {
                 command instanceof Command.ChangeTiers tiers
                         && tiers.request() instanceof TierRequest.Restore;
         for (MetadataChange change : decision.changes()) {
-            if (change instanceof MetadataChange.TierChanged tier
-                    && tier.change() instanceof TierChange.Retired retired) {
-                retirements.add(new Retirement(retired, keysOf(retired.tierId())));
-            }
             if (change instanceof MetadataChange.TierChanged tier
                     && tier.change() instanceof TierChange.StateChanged changed) {
                 PartitionEntry entry =
@@ -315,29 +305,6 @@ final class TierInvariants implements SimBucket.Listener {
                 checkRestore(entry);
             }
         }
-    }
-
-    private List<String> keysOf(TierId tierId) {
-        return cluster.tiers().bucket().keys().stream()
-                .filter(key -> key.startsWith(tierId + "/"))
-                .toList();
-    }
-
-    /**
-     * Returns the retired tiers that are kept, because a late PUT looks as if it was put back (S7).
-     */
-    List<TierId> keptForLatePuts() throws StoreException {
-        List<TierId> kept = new ArrayList<>();
-        for (Retirement each : retirements) {
-            TierId id = each.change.tierId();
-            if (!each.keys.containsAll(keysOf(id))
-                    && new TierDeletion(store(), id, each.change.timeMs())
-                            .look()
-                            .equals(Optional.of(TierDeletion.State.KEPT))) {
-                kept.add(id);
-            }
-        }
-        return kept;
     }
 
     private List<TierId> lineageOf(PartitionEntry entry) {

@@ -18,6 +18,7 @@ import io.taffrail.tier.store.Content;
 import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.RestoredManifest;
 import io.taffrail.tier.write.Sweep;
+import io.taffrail.tier.write.TierRemoval;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -225,10 +226,10 @@ class BucketTest {
         uploadSegments(60);
         store.put("other/file", Content.of(new byte[1]));
 
-        assertThat(Sweep.retired(store, uploaded.tier.tierId())).isFalse();
+        assertThat(TierRemoval.deleteSome(store, uploaded.tier.tierId())).isFalse();
         assertThat(new Bucket(store, Runnable::run).contents().join().readable()).isEmpty();
 
-        while (!Sweep.retired(store, uploaded.tier.tierId())) {
+        while (!TierRemoval.deleteSome(store, uploaded.tier.tierId())) {
             assertThat(store.keys()).contains("other/file");
         }
         assertThat(store.keys()).containsExactly("other/file");

@@ -12,8 +12,11 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
+import io.taffrail.tier.bucket.BareTier;
+import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionCheck;
 import io.taffrail.tier.bucket.PartitionSurvey;
+import io.taffrail.tier.bucket.StoredTopic;
 import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
@@ -202,5 +205,35 @@ class IncompleteRestoreTest {
                 .hasSizeGreaterThan(2);
 
         assertThat(survey(uploaded.tier).loss()).isEmpty();
+    }
+
+    @Test
+    void tierWithoutAnyManifestGetsAnIdThatFitsItsEntries() throws IOException {
+        store.delete(ObjectKey.of(uploaded.manifest).toString());
+
+        StoredTopic topic =
+                BareTier.describe(
+                                new Bucket(store, Runnable::run), uploaded.tier.tierId(), "orders")
+                        .join()
+                        .orElseThrow();
+        TopicTier next = topic.tier().succeededBy(NEXT, 1, true, Optional.of(NEXT));
+        var unused =
+                RestoredManifest.write(
+                        uploaded.objects, UploadedLog.topic(next), survey(topic.tier()), 1);
+
+        assertThat(PartitionCheck.run(store, next, 0))
+                .isEqualTo(new PartitionCheck.Result(0, 5, uploaded.pointer.bytes(), List.of()));
+    }
+
+    @Test
+    void surveyKnowsWhichLocalRecordsTheStoreLacks() throws IOException {
+        lose(uploaded.manifest.getNodes(2));
+        TierExtent hole = lost.get(0);
+        PartitionSurvey.Result survey = survey(uploaded.tier);
+
+        assertThat(survey.lacksAny(0, hole.getFirstOffset())).isFalse();
+        assertThat(survey.lacksAny(0, hole.getFirstOffset() + 1)).isTrue();
+        assertThat(survey.lacksAny(hole.getEndOffset() - 1, uploaded.endOffset())).isTrue();
+        assertThat(survey.lacksAny(hole.getEndOffset(), uploaded.endOffset())).isFalse();
     }
 }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -196,5 +197,40 @@ class TierDeletionTest {
 
         assertThat(store.keys()).isEqualTo(backup.keys());
         assertThat(removal(tierId).hasHistory()).isTrue();
+    }
+
+    @Test
+    void brokerKeepsAManifestThatReturnsToATierThatAnOlderVersionHasEmptied() throws IOException {
+        TierRemoval.run(store, tierId, List.of());
+        finish(deletion());
+        putBack(List.of(ObjectKey.of(uploaded.manifest).toString()));
+
+        assertThat(finish(deletion())).isEqualTo(State.KEPT);
+    }
+
+    @Test
+    void brokerReportsARecordThatTheStoreRefusesAndStoresItLater() throws IOException {
+        AtomicBoolean refuses = new AtomicBoolean(true);
+        TierDeletion deletion =
+                new TierDeletion(
+                        beforePuts(
+                                () -> {
+                                    if (refuses.get()) {
+                                        throw new StoreException(
+                                                StoreException.Kind.REFUSED, "denied");
+                                    }
+                                    return null;
+                                }),
+                        tierId,
+                        1);
+        deletion.step();
+        assertThat(deletion.saveFailure()).contains("denied");
+        assertThat(deletion.isRecorded()).isFalse();
+
+        refuses.set(false);
+        deletion.step();
+
+        assertThat(deletion.saveFailure()).isEmpty();
+        assertThat(deletion().look()).contains(State.DELETING);
     }
 }

@@ -21,6 +21,9 @@ public sealed interface TierChange {
     /** Change for a tier whose objects must be deleted (S7). */
     record Retired(TierId tierId, long timeMs) implements TierChange {}
 
+    /** Change for a retired tier whose deletion has its record in the store (S7). */
+    record DeletionBegun(TierId tierId) implements TierChange {}
+
     /** Change for a retired tier that is known to be empty. */
     record Forgotten(TierId tierId) implements TierChange {}
 }

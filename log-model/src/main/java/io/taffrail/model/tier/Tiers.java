@@ -13,18 +13,24 @@ import java.util.function.Consumer;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 import org.pcollections.PSortedMap;
+import org.pcollections.PSortedSet;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
 
 /**
  * Tiers of all topics of a cluster. Immutable, and the same object until they change.
  *
  * @param storeId id that brokers must find in their store; empty until tiering is first turned on
  * @param retired time of retirement of each tier whose objects must be deleted (S7)
+ * @param deleting retired tiers whose deletion has begun
  */
 public record Tiers(
-        Optional<UUID> storeId, PMap<TopicId, Topic> topics, PSortedMap<TierId, Long> retired) {
+        Optional<UUID> storeId,
+        PMap<TopicId, Topic> topics,
+        PSortedMap<TierId, Long> retired,
+        PSortedSet<TierId> deleting) {
     public static final Tiers EMPTY =
-            new Tiers(Optional.empty(), HashTreePMap.empty(), TreePMap.empty());
+            new Tiers(Optional.empty(), HashTreePMap.empty(), TreePMap.empty(), TreePSet.empty());
 
     /** Time for which a retired tier is remembered, because a late PUT may still arrive (S7). */
     public static final Duration RETIREMENT = Duration.ofDays(1);
@@ -68,7 +74,7 @@ public record Tiers(
 
     public Tiers apply(TierChange change) {
         if (change instanceof TierChange.StoreAdopted adopted) {
-            return new Tiers(Optional.of(adopted.storeId()), topics, retired);
+            return new Tiers(Optional.of(adopted.storeId()), topics, retired, deleting);
         }
         if (change instanceof TierChange.TopicPlaced placed) {
             Topic before = topics.get(placed.tier().topicId());
@@ -76,7 +82,7 @@ public record Tiers(
                     new Topic(placed.tier(), before == null ? TreePMap.empty() : before.states));
         }
         if (change instanceof TierChange.TopicRemoved removed) {
-            return new Tiers(storeId, topics.minus(removed.topicId()), retired);
+            return new Tiers(storeId, topics.minus(removed.topicId()), retired, deleting);
         }
         if (change instanceof TierChange.StateChanged changed) {
             Topic topic = topics.get(changed.topicId());
@@ -85,13 +91,21 @@ public record Tiers(
                     new Topic(topic.tier, topic.states.plus(changed.partition(), changed.state())));
         }
         if (change instanceof TierChange.Retired gone) {
-            return new Tiers(storeId, topics, retired.plus(gone.tierId(), gone.timeMs()));
+            return new Tiers(
+                    storeId,
+                    topics,
+                    retired.plus(gone.tierId(), gone.timeMs()),
+                    deleting.minus(gone.tierId()));
         }
-        return new Tiers(storeId, topics, retired.minus(((TierChange.Forgotten) change).tierId()));
+        if (change instanceof TierChange.DeletionBegun begun) {
+            return new Tiers(storeId, topics, retired, deleting.plus(begun.tierId()));
+        }
+        TierId forgotten = ((TierChange.Forgotten) change).tierId();
+        return new Tiers(storeId, topics, retired.minus(forgotten), deleting.minus(forgotten));
     }
 
     private Tiers with(Topic topic) {
-        return new Tiers(storeId, topics.plus(topic.tier.topicId(), topic), retired);
+        return new Tiers(storeId, topics.plus(topic.tier.topicId(), topic), retired, deleting);
     }
 
     /**
@@ -102,6 +116,7 @@ public record Tiers(
     public void forEachChange(Collection<TopicId> topicIds, Consumer<TierChange> action) {
         storeId.ifPresent(id -> action.accept(new TierChange.StoreAdopted(id)));
         retired.forEach((id, timeMs) -> action.accept(new TierChange.Retired(id, timeMs)));
+        deleting.forEach(id -> action.accept(new TierChange.DeletionBegun(id)));
         for (TopicId topicId : topicIds) {
             of(topicId).ifPresent(tier -> action.accept(new TierChange.TopicPlaced(tier)));
             statesOf(topicId)

@@ -12,6 +12,7 @@ import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.Tiers;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -38,6 +39,8 @@ final class TierDecision {
             adopt(draft, adoption.storeId());
         } else if (request instanceof TierRequest.Commit commits) {
             commits.commits().forEach(commit -> commit(draft, commit));
+        } else if (request instanceof TierRequest.BeginDeletion begin) {
+            beginDeletion(draft, begin);
         } else {
             forget(draft, ((TierRequest.Forget) request).tierId());
         }
@@ -95,6 +98,15 @@ final class TierDecision {
         Long retiredMs = draft.image().tiers().retired().get(tierId);
         if (retiredMs != null && draft.timeMs() - retiredMs >= Tiers.RETIREMENT.toMillis()) {
             draft.add(new TierChange.Forgotten(tierId));
+        }
+    }
+
+    private static void beginDeletion(Draft draft, TierRequest.BeginDeletion request) {
+        Tiers tiers = draft.image().tiers();
+        if (draft.supports(FeatureLevel.UNDELETE)
+                && Objects.equals(tiers.retired().get(request.tierId()), request.retiredMs())
+                && !tiers.deleting().contains(request.tierId())) {
+            draft.add(new TierChange.DeletionBegun(request.tierId()));
         }
     }
 }

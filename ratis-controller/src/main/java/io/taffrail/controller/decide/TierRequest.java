@@ -27,6 +27,9 @@ public sealed interface TierRequest {
     /** Removal of a retired tier that a broker has found empty (S7). */
     record Forget(TierId tierId) implements TierRequest {}
 
+    /** Report that the deletion of a retired tier has its record in the store (S7). */
+    record BeginDeletion(TierId tierId, long retiredMs) implements TierRequest {}
+
     /**
      * Creation of a topic from manifests (S14).
      *

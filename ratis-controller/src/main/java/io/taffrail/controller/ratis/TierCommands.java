@@ -32,6 +32,10 @@ public final class TierCommands {
                     case FORGET_TIER_ID ->
                             new TierRequest.Forget(
                                     TierTranslator.toTierId(proto.getForgetTierId()));
+                    case BEGIN_DELETION ->
+                            new TierRequest.BeginDeletion(
+                                    TierTranslator.toTierId(proto.getBeginDeletion().getTierId()),
+                                    proto.getBeginDeletion().getTimeMs());
                     case RESTORE -> toModel(proto.getRestore());
                     case TAKE_OVER_TOPIC_ID ->
                             new TierRequest.TakeOver(
@@ -61,6 +65,10 @@ public final class TierCommands {
                             commits.commits().stream().map(TierTranslator::toProto).toList());
         } else if (request instanceof TierRequest.Forget forget) {
             proto.setForgetTierId(TierTranslator.toProto(forget.tierId()));
+        } else if (request instanceof TierRequest.BeginDeletion begin) {
+            proto.getBeginDeletionBuilder()
+                    .setTierId(TierTranslator.toProto(begin.tierId()))
+                    .setTimeMs(begin.retiredMs());
         } else if (request instanceof TierRequest.Restore restore) {
             proto.setRestore(toProto(restore));
         } else if (request instanceof TierRequest.TakeOver takeOver) {

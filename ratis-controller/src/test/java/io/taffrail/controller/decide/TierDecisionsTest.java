@@ -400,4 +400,22 @@ class TierDecisionsTest {
                                 .topics())
                 .isEmpty();
     }
+
+    @Test
+    void deletionIsNotedOnlyAtItsFeatureLevelAndForItsRetirement() {
+        for (int level : List.of(FeatureLevel.TIERS, FeatureLevel.UNDELETE)) {
+            History cluster = deletedAt(level);
+            long retiredMs = cluster.state().image().tiers().retired().get(RESTORED);
+            cluster.apply(
+                    new Command.ChangeTiers(
+                            new TierRequest.BeginDeletion(RESTORED, retiredMs - 1)));
+            assertThat(cluster.state().image().tiers().deleting()).isEmpty();
+
+            cluster.apply(
+                    new Command.ChangeTiers(new TierRequest.BeginDeletion(RESTORED, retiredMs)));
+
+            assertThat(cluster.state().image().tiers().deleting())
+                    .hasSize(level == FeatureLevel.UNDELETE ? 1 : 0);
+        }
+    }
 }

@@ -48,6 +48,18 @@ public record PartitionObjects(ObjectStore store, int partition) {
                 pointer.manifest(), bytes -> Manifests.checksumOf(bytes) == pointer.crc32c());
     }
 
+    /** Returns a manifest, or empty if it is missing or damaged. */
+    public Optional<TierManifest> intactManifest(ObjectName name) throws StoreException {
+        try {
+            return Optional.of(manifest(name, any -> true));
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
     private TierManifest manifest(ObjectName name, Predicate<ByteBuffer> isExpected)
             throws StoreException {
         ObjectKey key = new ObjectKey(ObjectKey.Kind.MANIFEST, partition, name);
@@ -127,16 +139,15 @@ public record PartitionObjects(ObjectStore store, int partition) {
 
     /** Visits the objects in a folder in the order of their names, without foreign files. */
     public void forEachKey(String folder, KeyVisitor visitor) throws StoreException {
-        List<ObjectStore.Listed> page = store.list(folder, "");
-        while (!page.isEmpty()) {
-            for (ObjectStore.Listed listed : page) {
-                Optional<ObjectKey> key = ObjectKey.parse(listed.key());
-                if (key.isPresent()) {
-                    visitor.visit(key.get());
-                }
-            }
-            page = store.list(folder, page.get(page.size() - 1).key());
-        }
+        Listing.forEach(
+                store,
+                folder,
+                listed -> {
+                    Optional<ObjectKey> key = ObjectKey.parse(listed.key());
+                    if (key.isPresent()) {
+                        visitor.visit(key.get());
+                    }
+                });
     }
 
     /** Stores a manifest, reads it back, and returns the pointer to it. */

@@ -11,7 +11,6 @@ import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,7 +41,18 @@ public final class PartitionSurvey {
             Optional<TierManifest> found,
             TierManifest intact,
             long skippedOffsets,
-            Optional<Loss> loss) {}
+            Optional<Loss> loss) {
+        /** Returns whether an offset of this range is in no intact object. */
+        public boolean lacksAny(long fromOffset, long endOffset) {
+            long next = fromOffset;
+            for (TierNode node : intact.getNodesList()) {
+                if (node.getExtent().getFirstOffset() <= next) {
+                    next = Math.max(next, node.getExtent().getEndOffset());
+                }
+            }
+            return next < endOffset;
+        }
+    }
 
     private final PartitionObjects objects;
     private final List<TierId> lineage;
@@ -104,15 +114,13 @@ public final class PartitionSurvey {
     }
 
     private void list(String folder) throws StoreException {
-        List<ObjectStore.Listed> page = objects.store().list(folder, "");
-        while (!page.isEmpty()) {
-            for (ObjectStore.Listed listed : page) {
-                ObjectKey.parse(listed.key())
-                        .filter(key -> key.kind() == ObjectKey.Kind.DATA)
-                        .ifPresent(key -> sizes.put(key, listed.bytes()));
-            }
-            page = objects.store().list(folder, page.get(page.size() - 1).key());
-        }
+        Listing.forEach(
+                objects.store(),
+                folder,
+                listed ->
+                        ObjectKey.parse(listed.key())
+                                .filter(key -> key.kind() == ObjectKey.Kind.DATA)
+                                .ifPresent(key -> sizes.put(key, listed.bytes())));
     }
 
     /** Trusts the listing, except for the oldest object, which lifecycle rules archive first. */

@@ -88,6 +88,11 @@ public final class ManifestUpdate {
         }
     }
 
+    /** Notes that all objects below a log start were deleted (S6). */
+    public void clearedBelow(long offset) {
+        next.setClearedOffset(Math.max(offset, next.getClearedOffset()));
+    }
+
     private void dropBelow(long offset) {
         List<TierNode> expired =
                 nodes.subList(0, Extents.indexOf(nodes, TierNode::getExtent, offset));

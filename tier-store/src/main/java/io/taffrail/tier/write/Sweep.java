@@ -9,18 +9,22 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Deletion of objects that no manifest can need (S6, S7). It depends on no clock and no leadership.
  * All methods block.
  */
 public final class Sweep {
+    private static final Logger LOG = LoggerFactory.getLogger(Sweep.class);
+
     private Sweep() {}
 
     /**
@@ -32,11 +36,28 @@ public final class Sweep {
     public static List<ObjectKey> partition(
             PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
+        return run(objects, tier, committed, tiersOf(tier, committed));
+    }
+
+    /** Returns the same as {@link #partition}, but deletes nothing. */
+    public static List<ObjectKey> missing(
+            PartitionObjects objects, TopicTier tier, TierManifest committed)
+            throws StoreException {
+        return run(objects, tier, committed, List.of());
+    }
+
+    /** Returns the tiers in which a sweep deletes. */
+    private static List<TierId> tiersOf(TopicTier tier, TierManifest committed) {
+        return committed.getLogStartOffset() < committed.getSweepFormerFromOffset()
+                ? List.of(tier.tierId())
+                : tier.owned();
+    }
+
+    private static List<ObjectKey> run(
+            PartitionObjects objects, TopicTier tier, TierManifest committed, List<TierId> swept)
+            throws StoreException {
         TakeOverMarker.requireNone(objects.store(), tier.tierId(), committed.getTopic().getName());
-        List<TierId> swept =
-                committed.getLogStartOffset() < committed.getSweepFormerFromOffset()
-                        ? List.of(tier.tierId())
-                        : tier.owned();
+        AtomicLong deleted = new AtomicLong();
         ObjectName limit = ObjectKey.of(committed).name();
         Set<ObjectKey> unseen = needs(objects, committed);
         Set<ObjectKey> needed = Set.copyOf(unseen);
@@ -53,9 +74,19 @@ public final class Sweep {
                                     && (key.name().isBefore(limit)
                                             || !tierId.equals(tier.tierId()))) {
                                 objects.store().delete(key.toString());
+                                if (key.kind() == ObjectKey.Kind.DATA) {
+                                    deleted.incrementAndGet();
+                                }
                             }
                         });
             }
+        }
+        if (deleted.get() > 0) {
+            LOG.info(
+                    "{}-{}: deleted {} objects that had expired or were left by failed uploads. Objects from a backup stay only together with their manifest",
+                    committed.getTopic().getName(),
+                    objects.partition(),
+                    deleted.get());
         }
         return List.copyOf(unseen);
     }
@@ -80,22 +111,5 @@ public final class Sweep {
             }
         }
         return keys;
-    }
-
-    /**
-     * Deletes some objects of a tier that no cluster knows. Manifests go first, so that no restore
-     * finds a topic without its records.
-     *
-     * @return whether the tier was empty
-     */
-    public static boolean retired(ObjectStore store, TierId tierId) throws StoreException {
-        List<ObjectStore.Listed> found = store.list(ObjectKey.Kind.MANIFEST.folderIn(tierId), "");
-        if (found.isEmpty()) {
-            found = store.list(tierId + "/", "");
-        }
-        for (ObjectStore.Listed object : found) {
-            store.delete(object.key());
-        }
-        return found.isEmpty();
     }
 }

@@ -2,6 +2,7 @@
 package io.taffrail.tier.write;
 
 import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.Manifests;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
@@ -54,9 +55,24 @@ public final class TierDeletion {
         this.key = folder + retiredMs;
     }
 
+    /**
+     * Notes that objects may have been deleted before, so that a missing record shows a rollback.
+     */
+    public void assumeBegun() {
+        hasBegun = true;
+    }
+
+    /** Returns whether the store has the record, as far as the last step knows. */
+    public boolean isRecorded() {
+        return hasBegun && unsaved.isEmpty();
+    }
+
     /** Returns the state without changing anything, or empty if the deletion has not begun. */
     public Optional<State> look() throws StoreException {
         Optional<DeletionRecord> progress = load();
+        if (progress.isEmpty() && hasBegun) {
+            return Optional.of(State.KEPT);
+        }
         if (progress.isEmpty() || progress.get().state() != State.EMPTIED) {
             return progress.map(DeletionRecord::state);
         }
@@ -101,16 +117,33 @@ public final class TierDeletion {
         return state;
     }
 
-    private static State stateOf(
-            DeletionRecord progress, List<String> manifests, List<String> all) {
+    private State stateOf(DeletionRecord progress, List<String> manifests, List<String> all)
+            throws StoreException {
         if (all.isEmpty()) {
             return State.EMPTIED;
         }
         return progress.state() == State.KEPT
                         || Stream.concat(manifests.stream(), all.stream())
                                 .anyMatch(progress::isPutBack)
+                        || (progress.state() == State.EMPTIED
+                                && progress.highest().isEmpty()
+                                && nameRecords(manifests))
                 ? State.KEPT
                 : State.DELETING;
+    }
+
+    /** Tells a late first manifest from those of a tier that version 1.0.0 has emptied. */
+    private boolean nameRecords(List<String> manifests) throws StoreException {
+        for (ObjectKey manifest :
+                manifests.stream().flatMap(each -> ObjectKey.parse(each).stream()).toList()) {
+            if (new PartitionObjects(store, manifest.partition())
+                    .intactManifest(manifest.name())
+                    .map(found -> found.getNodesCount() > 0)
+                    .orElse(true)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private void delete(DeletionRecord progress, List<String> keys) throws StoreException {

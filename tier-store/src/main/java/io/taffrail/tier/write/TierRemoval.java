@@ -5,12 +5,14 @@ import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.Listing;
 import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -33,18 +35,9 @@ public record TierRemoval(
     /** Finds what a removal would delete. */
     public static TierRemoval plan(ObjectStore store, Bucket.Contents contents, TierId tierId)
             throws StoreException {
-        long objects = 0;
-        long bytes = 0;
-        boolean hasData = false;
-        List<ObjectStore.Listed> page = store.list(tierId + "/", "");
-        while (!page.isEmpty()) {
-            for (ObjectStore.Listed listed : page) {
-                objects++;
-                bytes += listed.bytes();
-                hasData |= listed.key().startsWith(ObjectKey.Kind.DATA.folderIn(tierId));
-            }
-            page = store.list(tierId + "/", page.get(page.size() - 1).key());
-        }
+        LongSummaryStatistics sizes = new LongSummaryStatistics();
+        Listing.forEach(store, tierId + "/", listed -> sizes.accept(listed.bytes()));
+        boolean hasData = !store.list(ObjectKey.Kind.DATA.folderIn(tierId), "").isEmpty();
         List<TierId> claimed = claimedBy(store, tierId);
         boolean ownsOthers =
                 !claimed.isEmpty()
@@ -58,9 +51,9 @@ public record TierRemoval(
                 tierId,
                 dependentsOf(store, contents, tierId),
                 claimed,
-                hasData || (objects > 0 && ownsOthers),
-                objects,
-                bytes);
+                hasData || (sizes.getCount() > 0 && ownsOthers),
+                sizes.getCount(),
+                sizes.getSum());
     }
 
     private static List<TierId> dependentsOf(
@@ -96,10 +89,27 @@ public record TierRemoval(
             throws StoreException {
         boolean isEmpty;
         do {
-            isEmpty = Sweep.retired(store, tierId);
+            isEmpty = deleteSome(store, tierId);
         } while (!isEmpty);
         for (TierId former : claimed) {
             TakeOverMarker.delete(store, former, tierId);
         }
+    }
+
+    /**
+     * Deletes some objects of a tier that no cluster knows. Manifests go first, so that no restore
+     * finds a topic without its records.
+     *
+     * @return whether the tier was empty
+     */
+    public static boolean deleteSome(ObjectStore store, TierId tierId) throws StoreException {
+        List<ObjectStore.Listed> found = store.list(ObjectKey.Kind.MANIFEST.folderIn(tierId), "");
+        if (found.isEmpty()) {
+            found = store.list(tierId + "/", "");
+        }
+        for (ObjectStore.Listed object : found) {
+            store.delete(object.key());
+        }
+        return found.isEmpty();
     }
 }

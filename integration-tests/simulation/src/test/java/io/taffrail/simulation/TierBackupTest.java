@@ -1,0 +1,242 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.api.v1.AlterTopicConfigRequest;
+import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.DeleteTopicRequest;
+import io.taffrail.api.v1.DescribeClusterRequest;
+import io.taffrail.api.v1.HealthProblem;
+import io.taffrail.api.v1.HealthVerdict;
+import io.taffrail.api.v1.RestoreTopicRequest;
+import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.logstore.PartitionLog;
+import io.taffrail.testsupport.SimulatedStore;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.Content;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests a broker whose store an operator changes. That breaks the simulation's invariants on
+ * purpose.
+ */
+final class TierBackupTest {
+    private static final String TOPIC = SimCluster.TOPIC;
+    private final SimCluster cluster =
+            new SimCluster(
+                    1,
+                    SimOptions.ALONE.withTier(
+                            new TierOptions(
+                                    TierOptions.Retention.UNLIMITED,
+                                    false,
+                                    TierOptions.Ending.DELETION,
+                                    TierBug.NONE)));
+    private final SimBroker broker = cluster.brokers().get(0);
+    private final SimBucket bucket = cluster.tiers().bucket();
+    private SimulatedStore backup;
+    private List<String> data;
+
+    @BeforeEach
+    void uploadSomeSegments() {
+        broker.configure(List.of("tier.sweep.interval.ms=2000"));
+        cluster.nodes().forEach(SimNode::start);
+        cluster.require("the broker is ready", broker::isReady);
+        CreateTopicRequest request =
+                CreateTopicRequest.newBuilder()
+                        .setTopic(TOPIC)
+                        .setPartitionCount(1)
+                        .setReplicationFactor(1)
+                        .putAllConfigs(cluster.options().tierConfigs())
+                        .putConfigs("local.retention.ms", "3600000")
+                        .putConfigs("local.retention.bytes", "1000000")
+                        .build();
+        cluster.admin().ask("a topic", stub -> stub.createTopic(request), answer -> {});
+        settle();
+        SimProducer producer =
+                cluster.clients()
+                        .producer("p", TOPIC, 0, cluster.clients().history(), RecordForm.PLAIN);
+        producer.start();
+        cluster.require("three uploads", () -> keys(".data").size() >= 3);
+        producer.stop();
+        settle();
+        backup = bucket.snapshot();
+        data = keys(".data");
+    }
+
+    private void settle() {
+        cluster.runFor(Duration.ofSeconds(6));
+    }
+
+    private List<String> keys(String part) {
+        return bucket.keys().stream().filter(key -> key.contains(part)).toList();
+    }
+
+    private void putBack(List<String> keys) throws IOException {
+        for (String key : keys) {
+            bucket.put(key, Content.of(backup.getWhole(key, 1 << 20).array()));
+        }
+    }
+
+    private void restart() {
+        broker.kill();
+        broker.start();
+        cluster.require("the broker is ready", broker::isReady);
+        settle();
+    }
+
+    private void set(String key, String value) {
+        AlterTopicConfigRequest request =
+                AlterTopicConfigRequest.newBuilder().setTopic(TOPIC).putConfigs(key, value).build();
+        cluster.admin().ask(key, stub -> stub.alterTopicConfig(request), answer -> {});
+        settle();
+    }
+
+    private void deleteTopic() {
+        cluster.admin()
+                .ask(
+                        "no topic",
+                        stub ->
+                                stub.deleteTopic(
+                                        DeleteTopicRequest.newBuilder().setTopic(TOPIC).build()),
+                        answer -> {});
+        settle();
+        assertThat(keys(".data")).isEmpty();
+    }
+
+    private List<String> findings() {
+        List<HealthVerdict> verdicts = new ArrayList<>();
+        cluster.require(
+                "health",
+                () -> {
+                    cluster.admin()
+                            .ask(
+                                    "health",
+                                    stub ->
+                                            stub.describeCluster(
+                                                    DescribeClusterRequest.newBuilder()
+                                                            .setIncludeVerdict(true)
+                                                            .build()),
+                                    answer -> verdicts.add(answer.getVerdict()));
+                    return !verdicts.isEmpty();
+                });
+        return Stream.concat(
+                        verdicts.get(0).getProblemsList().stream(),
+                        verdicts.get(0).getNoticesList().stream())
+                .map(HealthProblem::getKind)
+                .toList();
+    }
+
+    private void restore(RestoreTopicRequest.Builder request) {
+        cluster.admin()
+                .ask(
+                        "a restore",
+                        stub ->
+                                stub.restoreTopic(
+                                        request.setTopic(TOPIC).setTakeOver(true).build()),
+                        answer -> {});
+        settle();
+    }
+
+    @Test
+    void aStoreThatIsRolledBackSurvivesARestart() throws IOException {
+        deleteTopic();
+        bucket.delete(keys("deleted/").get(0));
+        putBack(backup.keys());
+
+        restart();
+
+        assertThat(bucket.keys()).containsAll(backup.keys());
+        assertThat(findings()).contains("tier_objects_kept");
+        restore(RestoreTopicRequest.newBuilder().putConfigs("retention.ms", "7d"));
+        assertThat(cluster.image().topic(TOPIC).orElseThrow().topic().configs())
+                .containsEntry("retention.ms", "604800000");
+        assertThat(findings()).doesNotContain("tier_objects_kept");
+    }
+
+    @Test
+    void aBackupBesideALiveTopicStaysUntilItsManifestIsDeleted() throws IOException {
+        String manifest = keys(".manifest").get(0);
+        set("retention.ms", "1000");
+        assertThat(keys(".data")).isEmpty();
+        putBack(backup.keys());
+
+        restart();
+
+        assertThat(bucket.keys()).containsAll(backup.keys());
+        assertThat(findings()).contains("tier_objects_kept");
+        bucket.delete(manifest);
+        settle();
+        assertThat(keys(".data")).isEmpty();
+        assertThat(findings()).doesNotContain("tier_objects_kept");
+    }
+
+    @Test
+    void aTierWithoutManifestsIsRestoredOnlyIfTheLossIsAccepted() throws IOException {
+        deleteTopic();
+        putBack(data);
+        RestoreTopicRequest.Builder request =
+                RestoreTopicRequest.newBuilder()
+                        .setTierId(
+                                ObjectKey.parse(data.get(0))
+                                        .orElseThrow()
+                                        .name()
+                                        .tierId()
+                                        .toString());
+        restore(request);
+        assertThat(cluster.image().topic(TOPIC)).isEmpty();
+
+        restore(request.setAcceptLoss(true));
+
+        assertThat(log().logEndOffset()).isEqualTo(cluster.clients().history().acknowledgedCount());
+    }
+
+    @Test
+    void aRestoreThatHasTimedOutTakesNothingOver() throws IOException {
+        deleteTopic();
+        putBack(backup.keys());
+        AtomicBoolean hasHung = new AtomicBoolean();
+        bucket.refuseReads(
+                key -> {
+                    if (key.endsWith(".data") && !hasHung.getAndSet(true)) {
+                        broker.pause();
+                    }
+                    return false;
+                });
+
+        restore(RestoreTopicRequest.newBuilder());
+        broker.resume();
+        settle();
+
+        assertThat(hasHung).isTrue();
+        assertThat(cluster.image().topic(TOPIC)).isEmpty();
+        assertThat(keys("taken-over")).isEmpty();
+    }
+
+    @Test
+    void aRecoveryKeepsLocalRecordsWhileTheStoreLacksThem() throws IOException {
+        bucket.delete(data.get(1));
+        ControllerState old = cluster.controllers().get(0).state().orElseThrow();
+        new TierEnding(cluster, () -> false).startRecovered(old);
+        settle();
+
+        assertThat(findings()).contains("tier_objects_damaged");
+        set("local.retention.ms", "1000");
+        assertThat(log().logStartOffset()).isZero();
+        putBack(data);
+        settle();
+        assertThat(log().logStartOffset()).isPositive();
+    }
+
+    private PartitionLog log() {
+        return broker.log(cluster.image().topic(TOPIC).orElseThrow().partitions().get(0))
+                .orElseThrow();
+    }
+}
