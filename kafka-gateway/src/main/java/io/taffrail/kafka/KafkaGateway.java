@@ -8,7 +8,6 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
@@ -246,9 +245,9 @@ public final class KafkaGateway implements AutoCloseable {
         return memory.maxBatchBytes();
     }
 
-    /** Returns the notices for the cluster's health. */
-    public List<HealthProblem> notices() {
-        return unreadable.notice(peers.self().id(), System.nanoTime()).stream().toList();
+    /** Returns a notice if consumers have stopped at a batch that is too large. */
+    public Optional<UnreadableBatches.Notice> unreadableBatches() {
+        return unreadable.notice(peers.self().id(), System.nanoTime());
     }
 
     /** Waits until the gateway is closed. */

@@ -3,10 +3,8 @@ package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.api.transport.TlsIdentity;
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
@@ -43,8 +41,11 @@ public interface KafkaPort extends AutoCloseable {
     /** Returns the size of the largest stored batch that its clients can write and read. */
     int maxBatchBytes();
 
-    /** Returns its notices for the cluster's health, without blocking. */
-    List<HealthProblem> notices();
+    /** Text of a notice for the cluster's health. */
+    record Notice(String summary, String advice) {}
+
+    /** Returns a notice if consumers have stopped at a batch that is too large. Does not block. */
+    Optional<Notice> unreadableBatches();
 
     /** Leaves its groups to other brokers. Blocks. */
     void handOverGroups();

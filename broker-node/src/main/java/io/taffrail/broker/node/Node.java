@@ -4,6 +4,7 @@ package io.taffrail.broker.node;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.taffrail.api.HealthKind;
 import io.taffrail.broker.admin.KafkaBatchLimit;
 import io.taffrail.broker.config.ControllerAddress;
 import io.taffrail.broker.config.KafkaConfig;
@@ -393,7 +394,12 @@ public final class Node implements AutoCloseable {
     }
 
     private void watchKafka(KafkaPort port, Broker own) {
-        own.addNotices(port::notices);
+        HealthKind kind = HealthKind.KAFKA_BATCH_UNREADABLE;
+        own.addNotices(
+                () ->
+                        port.unreadableBatches().stream()
+                                .map(found -> kind.problem(found.summary(), found.advice()))
+                                .toList());
         own.addNotices(
                 () ->
                         KafkaBatchLimit.notices(

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.kafka;
 
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.broker.node.KafkaPort;
 import io.taffrail.kafka.KafkaGateway;
 import io.taffrail.kafka.NodeSettings;
 import java.io.IOException;
-import java.util.List;
+import java.util.Optional;
 
 /** Gateway that serves {@code kafka.listen}. */
 public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
@@ -31,8 +30,9 @@ public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
     }
 
     @Override
-    public List<HealthProblem> notices() {
-        return gateway.notices();
+    public Optional<KafkaPort.Notice> unreadableBatches() {
+        return gateway.unreadableBatches()
+                .map(found -> new KafkaPort.Notice(found.summary(), found.advice()));
     }
 
     @Override

@@ -319,6 +319,8 @@ class ArchitectureTest {
                     .that()
                     .resideInAPackage("io.taffrail.client..")
                     .and(DescribedPredicate.not(belongToAnyOf(TaffrailClient.class)))
+                    .and()
+                    .resideOutsideOfPackage("io.taffrail.client.testing") // no part uses it
                     .should()
                     .dependOnClassesThat(belongToAnyOf(TaffrailClient.class))
                     .because("it depends on all of them, so each such use is a cycle");

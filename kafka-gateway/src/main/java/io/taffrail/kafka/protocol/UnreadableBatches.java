@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import io.taffrail.api.HealthKind;
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.kafka.cluster.Partition;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -36,25 +34,23 @@ public final class UnreadableBatches {
         return stops.size();
     }
 
+    /** Text of a notice for the cluster's health. */
+    public record Notice(String summary, String advice) {}
+
     /**
      * Returns a notice that names the first of them. It leaves the cluster healthy, because a
      * client can cause it.
      */
-    public synchronized Optional<HealthProblem> notice(int brokerId, long nowNanos) {
-        int others = count(nowNanos) - 1;
-        return stops.keySet().stream()
-                .findFirst()
-                .map(
-                        first ->
-                                HealthKind.KAFKA_BATCH_UNREADABLE.problem(
-                                        "Kafka's consumers at broker %d cannot read %s-%d%s"
-                                                .formatted(
-                                                        brokerId,
-                                                        first.topic(),
-                                                        first.number(),
-                                                        others == 0
-                                                                ? ""
-                                                                : " and " + others + " more"),
-                                        stops.get(first).why + ". " + REMEDY));
+    public synchronized Optional<Notice> notice(int brokerId, long nowNanos) {
+        int count = count(nowNanos);
+        if (count == 0) {
+            return Optional.empty();
+        }
+        Partition first = stops.keySet().iterator().next();
+        String others = count == 1 ? "" : " and " + (count - 1) + " more";
+        String summary =
+                "Kafka's consumers at broker %d cannot read %s-%d%s"
+                        .formatted(brokerId, first.topic(), first.number(), others);
+        return Optional.of(new Notice(summary, stops.get(first).why + ". " + REMEDY));
     }
 }
