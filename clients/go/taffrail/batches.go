@@ -108,13 +108,18 @@ func (c *Consumer) ProcessBatches(ctx context.Context, options BatchOptions, han
 	if handle == nil {
 		return errNoHandler
 	}
+	watched := &handlerContext{Context: ctx, end: c.watchEnd(ctx)}
+	defer watched.end.unwatch()
+	whole := func(_ context.Context, records []Record) error {
+		return watched.outcome(handle(watched, records))
+	}
 	return c.loop(ctx, serial, f.prepare, func() error {
 		loans, err := c.collect(ctx, options, false)
 		if err != nil {
 			return err
 		}
 		defer c.subscription.locked((*inbox).settleAll)
-		return (&list{c, f, guarded(f, handle), loans}).process(ctx)
+		return (&list{c, f, guarded(f, whole), loans}).process(ctx)
 	})
 }
 

@@ -25,6 +25,9 @@ const listTime = 2 * time.Second
 // A Handler processes a record. The record is done when the handler returns nil. The handler may keep
 // it. With [Consumer.Process] or [Retrying], it gets a copy of the bytes. Otherwise they keep their
 // whole batch in memory, and a change of them is still there after [RetryLater].
+//
+// If another goroutine ends the loop's context, as at a signal, nil does not commit the record of a
+// handler that has called its context's Done or got an error from its Err.
 type Handler func(ctx context.Context, record *Record) error
 
 // ErrStop, returned by a handler, counts its records as done and ends the reading without an error.
@@ -102,6 +105,8 @@ func (c *Consumer) Run(ctx context.Context, handle Handler) error {
 }
 
 func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler) error {
+	watched := &handlerContext{Context: ctx, end: c.watchEnd(ctx)}
+	defer watched.end.unwatch()
 	handle = guarded(f, handle)
 	return c.inTurns(ctx, serial, singleRecords, f.prepare, func(l *loan, earlier postponement) error {
 		var slab []Record
@@ -119,7 +124,7 @@ func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler)
 				record.copyBytes()
 			}
 			l.given.Add(1)
-			err := handle(ctx, record)
+			err := watched.outcome(handle(watched, record))
 			if err != nil {
 				return c.afterError(ctx, f, err, l, i, earlier)
 			}
@@ -159,13 +164,15 @@ func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, 
 	if err := c.refuseRetrying("RunBatches"); err != nil {
 		return err
 	}
+	watched := &handlerContext{Context: ctx, end: c.watchEnd(ctx)}
+	defer watched.end.unwatch()
 	f := c.noRetries()
 	return c.inTurns(ctx, serial, math.MaxInt, f.prepare, func(l *loan, earlier postponement) error {
 		records, err := give(l)
 		if err != nil {
 			return err
 		}
-		if err = handle(ctx, records); !isDone(err) {
+		if err = watched.outcome(handle(watched, records)); !isDone(err) {
 			return c.afterError(ctx, f, err, l, 0, earlier)
 		}
 		c.markDone(l)

@@ -5,6 +5,7 @@ package taffrail
 import (
 	"bytes"
 	"runtime"
+	"runtime/debug"
 	"sync"
 )
 
@@ -25,4 +26,11 @@ func (g *goroutines) hasCaller() bool {
 func goroutineID() string {
 	var start [40]byte
 	return string(bytes.Fields(start[:runtime.Stack(start[:], false)])[1])
+}
+
+// creatorID reads the end of a stack trace, "created by main.run in goroutine 18". It is empty without that.
+func creatorID() string {
+	_, rest, _ := bytes.Cut(debug.Stack(), []byte(" in goroutine "))
+	id, _, _ := bytes.Cut(rest, []byte("\n"))
+	return string(id)
 }

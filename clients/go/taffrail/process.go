@@ -37,7 +37,13 @@ func (c *Consumer) Process(ctx context.Context, options ProcessOptions, handle H
 	case options.Concurrency <= 1:
 		return c.runSerially(ctx, f, handle)
 	}
-	p := &pool{consumer: c, failures: f, handle: underPolicy(f, handle), size: options.Concurrency, lanes: map[*holding]*lane{}}
+	end := c.watchEnd(ctx)
+	defer end.unwatch()
+	whole := func(ctx context.Context, record *Record) error {
+		watched := &handlerContext{Context: ctx, end: end}
+		return watched.outcome(handle(watched, record))
+	}
+	p := &pool{consumer: c, failures: f, handle: underPolicy(f, whole), size: options.Concurrency, lanes: map[*holding]*lane{}}
 	return c.loop(ctx, concurrent, f.prepare, func() error { return p.run(ctx) })
 }
 

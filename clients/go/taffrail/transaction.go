@@ -259,6 +259,8 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 	w := newTransactionWriter(c.client, c.group, options)
 	defer w.closeBriefly(context.WithoutCancel(ctx))
 	prepare := func(ctx context.Context) error { return c.takeName(ctx, &w) }
+	watched := &handlerContext{Context: ctx, end: watchEnd(ctx, c.subscription.logger)}
+	defer watched.end.unwatch()
 	aborts := 0
 	return c.inTurns(ctx, transacting, cmp.Or(options.MaxRecords, 1_000), prepare, func(l *loan, earlier postponement) error {
 		var result error
@@ -267,7 +269,7 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 			if err != nil {
 				return err
 			}
-			if result = handle(ctx, tx, input); !isDone(result) {
+			if result = watched.outcome(handle(watched, tx, input)); !isDone(result) {
 				return result
 			}
 			return c.transact(ctx, &w, tx, l)

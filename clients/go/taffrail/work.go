@@ -37,8 +37,9 @@ var ErrTaskLost = errors.New("taffrail: the task is lost")
 // continues through outages. It ends with its context, with [Client.Close], or with a final error
 // such as UNKNOWN_GROUP. Then it waits for the running handlers, and reports their outcomes.
 //
-// Once the context has ended, errors of handlers spend no attempt. A handler's own context also ends
-// with [ErrTaskLost]. A handler's panic is logged, and is a failed attempt.
+// Close lets the handlers finish, whereas the context cancels them. Their tasks then come again and
+// spend no attempt, also after nil from a handler that may have been cut off: see [Handler]. A handler's
+// own context also ends with [ErrTaskLost]. A handler's panic is logged, and is a failed attempt.
 func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, concurrency int) error {
 	switch {
 	case handle == nil:
@@ -71,6 +72,7 @@ type worker struct {
 	queue      string
 	handle     TaskHandler
 	settler    *settler
+	end        *loopEnd
 	handlers   goroutines
 	failureLog tally
 	opened     chan struct{} // until then the broker may deal tasks, but stop lacks a token
@@ -87,6 +89,8 @@ type worker struct {
 
 func (w *worker) run(ctx context.Context, concurrency int) error {
 	defer close(w.ended)
+	w.end = watchEnd(ctx, w.client.logger.With("queue", w.queue))
+	defer w.end.unwatch()
 	defer w.failureLog.flush()
 	defer w.settler.outputs.watch()()
 	defer context.AfterFunc(ctx, func() { w.stop(ctx.Err()) })()
@@ -105,8 +109,9 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 	unreported := w.settler.finish()
 	endStream()
 	stream.Wait()
-	if isOnlyStop(w.err) || (unreported != nil && ctx.Err() != nil && errors.Is(w.err, ctx.Err())) {
-		return unreported // alone, because callers ignore the end of their context
+	isAsked := Reason(w.err) == "CLIENT_CLOSED" || (ctx.Err() != nil && errors.Is(w.err, ctx.Err()))
+	if isOnlyStop(w.err) || (unreported != nil && isAsked) {
+		return unreported // alone, because callers ignore the end that they have asked for
 	} else if unreported != nil && !errors.Is(w.err, unreported) {
 		return errors.Join(w.err, unreported)
 	}
@@ -153,6 +158,9 @@ func (w *worker) attempt(ctx context.Context, p *workPlace, task *pb.Task) {
 		if isDone(result) && p.ctx.isCutOff() {
 			w.stop(result)
 			return fmt.Errorf("%w, and its handler may have returned early", ErrTaskLost)
+		}
+		if p.ctx.isHeeded.Load() {
+			return w.end.outcome(result)
 		}
 		return result
 	})

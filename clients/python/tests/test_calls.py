@@ -2,6 +2,7 @@
 """Tests which outcomes of a handler count as success, as a failed attempt, or as neither."""
 
 import asyncio
+import contextlib
 import unittest
 from concurrent.futures import Future
 
@@ -50,3 +51,21 @@ class CallsTest(unittest.IsolatedAsyncioTestCase):
 
         error = await asyncio.create_task(perform_async(attempt(handle)))
         self.assertIsInstance(error, ExceptionGroup)
+
+    async def test_a_call_is_unfinished_only_if_a_cancellation_has_reached_it(self):
+        async def handle(waits):
+            asyncio.current_task().cancel()
+            if waits:
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.Future()
+
+        def work(waits):
+            yield Call(handle, waits)
+            finished.append(waits)
+
+        finished = []
+        for waits in False, True:
+            task = asyncio.create_task(perform_async(work(waits), is_cancelled=lambda: True))
+            await asyncio.wait([task])
+            self.assertTrue(task.cancelled())
+        self.assertEqual([False], finished)

@@ -6,6 +6,7 @@ import contextlib
 import math
 import pickle
 import threading
+import time
 from types import SimpleNamespace
 
 from consumer_case import NODE, ConsumerCase
@@ -115,3 +116,34 @@ class JobsTest(ConsumerCase):
         with self.judge.consume(self.topic, self.topic) as consumer, self.assertLogs("taffrail"):
             self.assertRaisesRegex(ValueError, "dead_letter=", consumer.process, reject)
         self.assert_leaves_at(0)
+
+    def cut_off(self, loop):
+        """Cancels a loop whose handlers then return."""
+
+        async def main():
+            async def handle(_):
+                begun.set()
+                with contextlib.suppress(asyncio.CancelledError):
+                    await asyncio.sleep(50)
+
+            begun = asyncio.Event()
+            async with taffrail.aio.connect(NODE) as client:
+                task = asyncio.create_task(loop(client, handle))
+                await begun.wait()
+                task.cancel()
+                await asyncio.wait([task])
+
+        asyncio.run(main())
+
+    def test_a_cancelled_consumer_commits_nothing_for_handlers_that_return(self):
+        name = self.topic
+        self.cut_off(lambda client, each: client.consume(name, name).process(each, concurrency=3))
+        self.assert_leaves_at(0)
+
+    def test_a_cancelled_worker_releases_the_tasks_of_handlers_that_return(self):
+        self.judge.create_queue(self.topic, self.topic)
+        self.cut_off(lambda client, handle: client.work(self.topic, handle))
+        deadline = time.monotonic() + 30
+        stop = SimpleNamespace(is_set=lambda: len(self.runs) == 3 or time.monotonic() > deadline)
+        self.judge.work(self.topic, self.note, stop=stop)
+        self.assertCountEqual([(0, 1), (1, 1), (2, 1)], self.runs)

@@ -6,6 +6,7 @@ Such an operation yields a Call besides the waits of `_waiting`, and then finds 
 
 import asyncio
 import inspect
+import sys
 import time
 from collections.abc import Callable, Generator
 from concurrent import futures
@@ -75,7 +76,15 @@ def perform(work: Work[T]) -> T:
         work.close()
 
 
-async def perform_async(work: Work[T], slice_seconds: float = SLICE_SECONDS) -> T:
+async def perform_async(
+    work: Work[T],
+    slice_seconds: float = SLICE_SECONDS,
+    is_cancelled: Callable[[], bool] = lambda: sys.version_info >= (3, 13),
+) -> T:
+    """Raises a cancellation that a call has swallowed, because that call may be unfinished.
+
+    `is_cancelled` confirms it. Before Python 3.13, a failed TaskGroup looks the same to its task.
+    """
     until = time.monotonic() + slice_seconds
     cancelling = task.cancelling if (task := current_task()) else lambda: 0
     try:
@@ -91,6 +100,8 @@ async def perform_async(work: Work[T], slice_seconds: float = SLICE_SECONDS) -> 
             try:
                 result = step.function(step.argument)
                 step.result = await result if inspect.isawaitable(result) else result
+                if task and cancelling() > requests and is_cancelled():
+                    await _raise_if_swallowed(task)
             except asyncio.CancelledError as error:
                 if cancelling() or step.is_lenient:
                     if not cancelling():
@@ -109,6 +120,16 @@ async def perform_async(work: Work[T], slice_seconds: float = SLICE_SECONDS) -> 
         return cast(T, end.value)
     finally:
         work.close()
+
+
+async def _raise_if_swallowed(task: asyncio.Task[Any]) -> None:
+    try:
+        await asyncio.sleep(0)
+    except asyncio.CancelledError:  # it was still to come: the call has cancelled its own task
+        task.uncancel()
+        task.cancel()
+    else:
+        raise asyncio.CancelledError
 
 
 def _arose_from(kind: type[BaseException], error: BaseException | None) -> bool:

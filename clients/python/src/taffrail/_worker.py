@@ -158,7 +158,7 @@ class Worker:
         assert own
         while place := await run_async(self._next()):
             call = Call(self._handler, place.task)
-            handler = asyncio.create_task(_attempt_async(call))  # so that it is cancelled alone
+            handler = asyncio.create_task(_attempt_async(call, own))  # to be cancelled alone
             place.cancel = functools.partial(loop.call_soon_threadsafe, place.cut_off, handler)
             if place.is_lost:
                 handler.cancel()
@@ -287,10 +287,11 @@ class Worker:
         self._changed.notify()
 
 
-async def _attempt_async(call: Call) -> BaseException | None:
+async def _attempt_async(call: Call, parent: asyncio.Task[object]) -> BaseException | None:
     """Returns what was raised, because SystemExit in a task would end the event loop at once."""
     try:
-        await perform_async(attempt(call, has_policy=False))
+        work = attempt(call, has_policy=False)
+        await perform_async(work, is_cancelled=lambda: parent.cancelling() > 0)
     except BaseException as error:
         return error
     return None

@@ -43,6 +43,7 @@ class Tasks:
     def __init__(self, limit: int) -> None:
         self._slice_seconds = SLICE_SECONDS / limit  # they all run before another task's next step
         self._tasks: set[asyncio.Task[None]] = set()
+        self._is_cancelled = False
 
     def spawn(self, dispatcher: Dispatcher) -> None:
         # An eager task factory would run the handler here, under the lock.
@@ -52,10 +53,11 @@ class Tasks:
 
     async def _serve(self, dispatcher: Dispatcher) -> None:
         try:
-            await perform_async(dispatcher.work(), self._slice_seconds)
+            await perform_async(dispatcher.work(), self._slice_seconds, lambda: self._is_cancelled)
         except BaseException as error:  # the caller raises it
             dispatcher.fail(error)
 
     def cancel(self) -> None:
+        self._is_cancelled = True
         for task in self._tasks:
             task.cancel()

@@ -284,6 +284,26 @@ class ProcessorTest {
         assertThat(groups.committed("t", 0)).isZero();
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aHandlerThatReturnsAtAnInterruptCommitsNothing(int concurrency) {
+        store(0, 1);
+        Thread caller = Thread.currentThread();
+        Processor.Handler returning =
+                record -> {
+                    caller.interrupt();
+                    try {
+                        released.await();
+                    } catch (InterruptedException e) {
+                        Thread.currentThread().interrupt();
+                    }
+                };
+
+        assertThatThrownBy(() -> processor(QUICKLY).process(concurrency, returning))
+                .isInstanceOf(InterruptedException.class);
+        assertThat(groups.committed("t", 0)).isZero();
+    }
+
     @Test
     void aListComesAgainUnchangedAlsoAfterANegativeDelay() throws InterruptedException {
         store(0, 3);

@@ -22,6 +22,7 @@ final class Attempts implements AutoCloseable {
     private final DeadLetterTopic deadLetters;
     private final Counters counters;
     private final LogLimit limit = new LogLimit();
+    private final Thread loopThread = Thread.currentThread();
     private volatile boolean interrupting;
 
     Attempts(
@@ -49,6 +50,11 @@ final class Attempts implements AutoCloseable {
         SavedBytes saved = new SavedBytes(records);
         try {
             handler.handle(records);
+            if (interrupting
+                    || (loopThread.equals(Thread.currentThread()) && Thread.interrupted())) {
+                throw new InterruptedException(
+                        "the handler was interrupted and may have returned early, so its records come again");
+            }
             call.finishInput();
         } catch (StackOverflowError e) { // as from a deeply nested record
             if (policy.retry().deadLetterTopic().isEmpty()) {

@@ -51,6 +51,7 @@ public final class Worker implements TaskStream.Listener {
     /** Incomplete while the broker may deal tasks, but {@link #stop} lacks a token. */
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
 
+    private volatile boolean interruptsHandlers;
     private String resume = "";
     private int running;
     private boolean isStopAsked;
@@ -112,6 +113,7 @@ public final class Worker implements TaskStream.Listener {
                 return;
             } catch (InterruptedException e) {
                 if (isStopping()) {
+                    interruptsHandlers = true;
                     threads.stream()
                             .filter(thread -> !thread.equals(Thread.currentThread()))
                             .forEach(Thread::interrupt);
@@ -183,7 +185,7 @@ public final class Worker implements TaskStream.Listener {
                             new CancellationException(
                                     "the task is lost, and its handler may have returned early"));
         }
-        boolean isInterrupted = Thread.interrupted();
+        boolean isInterrupted = Thread.interrupted() || interruptsHandlers;
         Optional<Throwable> interrupt = thrown.filter(InterruptedException.class::isInstance);
         if (thrown.isPresent() && isFatal(thrown.get())) {
             // The attempt counts, so that this record cannot end all workers forever.
@@ -192,7 +194,13 @@ public final class Worker implements TaskStream.Listener {
         }
         if (interruptStops && (isInterrupted || interrupt.isPresent())) {
             fail(interrupt.orElseGet(InterruptedException::new));
-            return thrown.isEmpty() ? Outcomes.done(id) : Outcomes.released(id);
+            if (thrown.isEmpty()) {
+                LOG.warn(
+                        "queue {}: the handler of {} was interrupted and may have returned early, so the task runs again. To let handlers finish, stop with close",
+                        queue,
+                        place.name);
+            }
+            return Outcomes.released(id);
         }
         if (thrown.isEmpty()) {
             return Outcomes.done(id);

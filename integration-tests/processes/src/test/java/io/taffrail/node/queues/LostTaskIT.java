@@ -9,6 +9,7 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.Task;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.node.NodeProcess;
@@ -111,6 +112,24 @@ class LostTaskIT {
                     1);
         }
         assertThat(attempts).containsExactly(1);
+    }
+
+    @Test
+    void anInterruptedWorkerReleasesTheTaskOfAHandlerThatReturns(NodeProcess node) {
+        List<Integer> attempts = new ArrayList<>();
+        Task.Handler interrupted =
+                task -> {
+                    attempts.add(task.attempt());
+                    Thread.currentThread().interrupt();
+                };
+        try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
+            String name = queueOfOne(client, Duration.ofHours(1));
+            for (int i = 0; i < 2; i++) {
+                assertThatThrownBy(() -> client.work(name, interrupted, 1))
+                        .isInstanceOf(InterruptedException.class);
+            }
+        }
+        assertThat(attempts).containsExactly(1, 1);
     }
 
     private static String queueOfOne(TaffrailClient client, Duration timeout) {
