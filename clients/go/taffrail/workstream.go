@@ -132,11 +132,7 @@ func (s *settler) run() {
 	defer close(s.ended)
 	for {
 		isLast := s.isLast.Load()
-		s.mu.Lock()
-		request := s.waiting
-		s.waiting = nil
-		s.mu.Unlock()
-		if request != nil {
+		if request := s.take(); request != nil {
 			s.awaitOutputs(request)
 			s.send(request)
 		} else if isLast {
@@ -145,6 +141,14 @@ func (s *settler) run() {
 			<-s.wake
 		}
 	}
+}
+
+func (s *settler) take() *pb.SettleRequest {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	request := s.waiting
+	s.waiting = nil
+	return request
 }
 
 // awaitOutputs waits until tasks may count as done. If an output has failed, their attempts fail instead,
@@ -156,6 +160,12 @@ func (s *settler) awaitOutputs(request *pb.SettleRequest) {
 	if loss := s.outputs.wait(context.Background()); loss != nil { // closing the client fails all records
 		s.err = loss
 		s.fail(loss)
+		if later := s.take(); later != nil {
+			proto.Merge(request, later)
+		}
+		if request.GetStop() != "" { // first, so that the broker parts these tasks
+			s.send(&pb.SettleRequest{Queue: s.queue, Stop: request.GetStop()})
+		}
 		for _, id := range request.GetDone() {
 			proto.Merge(request, failedTask(id, loss))
 		}

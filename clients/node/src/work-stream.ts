@@ -122,6 +122,9 @@ export class Settler {
     const loss = this.outputs.loss();
     if (!loss) return outcomes;
     this.fail(loss);
+    outcomes.push(...this.#waiting.splice(0));
+    const stop = outcomes.find((each) => each.stop)?.stop; // first, so that the broker parts these tasks
+    if (stop) await this.#send(create(SettleRequestSchema, { queue: this.queue, stop }));
     const retry = outcomes.flatMap((each) => each.done.splice(0)).map((id) => ({ id, error: loss.message }));
     return [...outcomes, create(SettleRequestSchema, { retry })];
   }

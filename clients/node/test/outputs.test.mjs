@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect } from "taffrail";
-import { node, program, scene } from "./support.mjs";
+import { node, program, scene, until } from "./support.mjs";
 
 const options = { skip: !node, timeout: 120_000 };
 
@@ -85,4 +85,20 @@ test("a flush does not hide the failure of a record that waits for its topic", o
     .process(() => (handle(), client.flush().catch(() => {})), { concurrency: 3 })`;
   assert.match(await errorOf("unhandledRejection", `${out}-missing`, loop), /is not committed/);
   assert.equal(await committed(), 0);
+});
+
+test("the failed output of one task makes no dead letters of its neighbours", options, async (t) => {
+  const { judge, topic, out } = await withOutput(t);
+  await judge.createQueue(topic, topic, { maxAttempts: 3, backoffMs: 1 });
+  const loop = `(async () => {
+    for (let i = 0; i < 3; i++)
+      await client.work("${topic}", ({ record }) => record.offset === 0 && handle(), 3).catch(() => {});
+  })()`;
+  await errorOf("unhandledRejection", out, loop);
+  const letters = [];
+  await until(async () => {
+    for await (const { value } of judge.read(`${topic}.dead`, { untilEnd: true })) letters.push(`${value}`);
+    return letters.length > 0;
+  });
+  assert.deepEqual(letters, ["a"]);
 });

@@ -110,7 +110,7 @@ class Settler:
             while True:
                 wait, is_last = self._changed.wait(), self._is_last
                 if self._waiting:
-                    self._send(self._take(fail), line, fail)
+                    self._send(self._take(line, fail), line, fail)
                 elif is_last:
                     return
                 else:
@@ -118,17 +118,23 @@ class Settler:
         finally:
             line.close()
 
-    def _take(self, fail: Callable[[TaffrailError], None]) -> wire.SettleRequest:
+    def _take(self, line: Line, fail: Callable[[TaffrailError], None]) -> wire.SettleRequest:
         request = wire.SettleRequest(queue=self._queue)
-        for _ in range(len(self._waiting)):
-            request.MergeFrom(self._waiting.popleft())
+        self._move_into(request)
         if request.done and (loss := self._outputs.wait()):
             fail(loss)
+            self._move_into(request)
+            if request.stop:  # first, so that the broker parts these tasks
+                self._send(wire.SettleRequest(queue=self._queue, stop=request.stop), line, fail)
             # The attempts count, so that one task cannot end all workers forever.
             for task_id in list(request.done):
                 request.MergeFrom(failed(task_id, loss))
             del request.done[:]
         return request
+
+    def _move_into(self, request: wire.SettleRequest) -> None:
+        for _ in range(len(self._waiting)):
+            request.MergeFrom(self._waiting.popleft())
 
     def _send(
         self, request: wire.SettleRequest, line: Line, fail: Callable[[TaffrailError], None]

@@ -304,6 +304,9 @@ final class TaskTable {
     /** Ends an attempt that has failed. The next one waits for {@code delayMs}, or the back-off. */
     void retry(Task task, String error, OptionalLong delayMs) {
         detach(task);
+        if (workers.holderOf(task).stopped) {
+            task.losses++; // it may be what ends the worker, as with a failed output (Q6)
+        }
         afterFailure(task, State.WAITING, error, delayMs);
     }
 

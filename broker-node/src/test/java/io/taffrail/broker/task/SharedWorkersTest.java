@@ -150,4 +150,19 @@ class SharedWorkersTest {
         assertThat(worker.settle(DONE)).contains(LogError.GRANT_LOST);
         assertThat(open()).isOne();
     }
+
+    @Test
+    void jobsThatFailWithTwoStoppingWorkersRunOneAtATime() {
+        mail.append(0, 0, 0);
+        for (int i = 0; i < 2; i++) {
+            Client worker = mail.join(3);
+            assertThat(worker.tasks).hasSize(3);
+            mail.queue().stop(worker.holder, worker.received);
+            while (!worker.tasks.isEmpty()) {
+                worker.settle(new Outcome.Retry("an output has failed", OptionalLong.of(0)));
+            }
+        }
+
+        assertThat(mail.join(3).tasks).hasSize(1);
+    }
 }

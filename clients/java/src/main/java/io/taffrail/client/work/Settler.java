@@ -58,9 +58,14 @@ final class Settler {
         return stored;
     }
 
-    private synchronized void sendWaiting() {
+    private synchronized SettleRequest takeWaiting() {
         SettleRequest request = waiting.build();
         waiting = SettleRequest.newBuilder();
+        return request;
+    }
+
+    private synchronized void sendWaiting() {
+        SettleRequest request = takeWaiting();
         if (request.equals(SettleRequest.getDefaultInstance())) {
             stored.complete(null);
         } else {
@@ -76,12 +81,21 @@ final class Settler {
         var unused =
                 outputs.settled()
                         .thenAccept(
-                                loss -> {
-                                    loss.ifPresent(onFailure);
-                                    send(
-                                            loss.map(why -> Outcomes.failedInstead(request, why))
-                                                    .orElse(request));
-                                });
+                                loss -> send(loss.map(why -> fail(request, why)).orElse(request)));
+    }
+
+    /** Ends the worker. Returns its stop first, so that the broker parts the failed tasks. */
+    private SettleRequest fail(SettleRequest request, TaffrailException why) {
+        onFailure.accept(why);
+        synchronized (this) {
+            SettleRequest all = request.toBuilder().mergeFrom(takeWaiting()).build();
+            SettleRequest failed = Outcomes.failedInstead(all, why);
+            if (failed.getStop().isEmpty()) {
+                return failed;
+            }
+            waiting = failed.toBuilder().clearStop();
+            return SettleRequest.newBuilder().setQueue(queue).setStop(failed.getStop()).build();
+        }
     }
 
     private void send(SettleRequest request) {
