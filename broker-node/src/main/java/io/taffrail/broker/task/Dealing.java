@@ -113,12 +113,17 @@ final class Dealing {
                 if (!feeding.openNext()) {
                     open.pollFirst();
                 }
-            } else if (workers.isCrowdedBy(task)) {
+            } else if (workers.isCrowdedBy(task) || needsLastPlaceOfOthers(task)) {
                 table.withhold(task, grants.next());
             } else {
                 offer(task, open, nowMs);
             }
         }
+    }
+
+    /** Lets a quiet queue risk its last place, because the worker may be what hangs (Q14). */
+    private boolean needsLastPlaceOfOthers(Task task) {
+        return workers.hasOnePlaceBeside(task) && (table.hasWorkBeside(task) || feeding.openNext());
     }
 
     private void offer(Task task, NavigableSet<Hand> open, long nowMs) {

@@ -256,6 +256,12 @@ final class TaskTable {
         return newest != null && newest.grant.equals(Grant.NONE) && ready.contains(newest);
     }
 
+    /** Returns whether another task is ready too, or has begun since this one's last attempt. */
+    boolean hasWorkBeside(Task task) {
+        return ready.size() + readySuspects.size() > 1
+                || (newest != null && newest.firstGrant.isAfter(task.grant));
+    }
+
     int readySuspectCount() {
         return readySuspects.size();
     }

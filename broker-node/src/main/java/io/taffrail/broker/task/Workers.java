@@ -64,7 +64,16 @@ final class Workers {
 
     /** Returns whether lost attempts at one task, which may still run, crowd the workers (Q14). */
     boolean isCrowdedBy(Task task) {
-        return !copies.isEmpty() && crowd(copies.getOrDefault(recordOf(task.id()), 0));
+        return copiesOf(task) > 1 && crowd(copiesOf(task));
+    }
+
+    /** Returns whether a lost attempt at a task takes one of only two places (Q14). */
+    boolean hasOnePlaceBeside(Task task) {
+        return copiesOf(task) == 1 && crowd(1);
+    }
+
+    private int copiesOf(Task task) {
+        return copies.isEmpty() ? 0 : copies.getOrDefault(recordOf(task.id()), 0);
     }
 
     /**
@@ -76,7 +85,7 @@ final class Workers {
     }
 
     private boolean crowd(int attempts) {
-        return attempts > 1
+        return attempts > 0
                 && 2L * attempts
                         >= workers.values().stream().mapToLong(worker -> worker.places).sum();
     }

@@ -165,4 +165,20 @@ class SharedWorkersTest {
 
         assertThat(mail.join(3).tasks).hasSize(1);
     }
+
+    @Test
+    void aJobThatHangsLeavesTheSecondOfTwoPlacesToOtherJobs() {
+        mail.join(1);
+        mail.append(0);
+        Client free = mail.join(1);
+        for (long offset = 1; offset <= 10; offset++) {
+            mail.append(0);
+            assertThat(free.offsets()).containsExactly(offset);
+            free.settle(DONE);
+            mail.pass(ATTEMPT_MS / 2);
+        }
+
+        assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
+        assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
+    }
 }
