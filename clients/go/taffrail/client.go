@@ -96,7 +96,7 @@ func (c *Client) append(ctx context.Context, topic string, partition int32, offs
 	for i := range records {
 		if r := &records[i]; r.Pinned && r.Partition != partition {
 			return Stored{}, fmt.Errorf("taffrail: a record names partition %d, but is appended to %d", r.Partition, partition)
-		} else if r.Partition != partition && r.hasUnusedPartition() {
+		} else if r.Partition != partition && (r.hasUnusedPartition() || r.hasChangedPartition()) {
 			c.connection.doubts.warn("Record.Partition", "is %d, but the record goes to %d, which the call names", r.Partition, partition)
 		}
 	}

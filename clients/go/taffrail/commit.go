@@ -112,11 +112,11 @@ func (in *inbox) allGiven() map[*holding]position {
 
 // upTo returns the position after a record, or none if its receipt is out of date.
 func (in *inbox) upTo(r *Record) (map[*holding]position, error) {
-	if r == nil || r.Receipt <= in.firstReceipt || r.Receipt > in.lastReceipt {
+	if r == nil || r.deliveryNumber() <= in.firstReceipt || r.deliveryNumber() > in.lastReceipt {
 		return nil, errors.New("taffrail: CommitRecord needs a record that this consumer has delivered")
 	}
 	h := in.holdings[TopicPartition{r.Topic, r.Partition}]
-	if h == nil || h.receipt != r.Receipt || h.released {
+	if h == nil || h.receipt != r.deliveryNumber() || h.released {
 		return nil, nil
 	}
 	to := position{r.Offset + 1, r.LeaderEpoch}

@@ -106,7 +106,7 @@ func (d *doubts) ofReading(options ReadOptions) {
 }
 
 func (d *doubts) ofPartition(r *Record) {
-	if r.hasUnusedPartition() {
+	if r.hasUnusedPartition() || r.hasChangedPartition() {
 		d.warn("Record.Partition", "is %d, but is ignored without Pinned: true", r.Partition)
 	}
 }

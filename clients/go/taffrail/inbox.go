@@ -174,8 +174,9 @@ func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery, now 
 		for len(records.entries) > 0 && records.entries[0].offset < h.received.offset { // the start is inside a batch
 			records = records.from(1)
 		}
+		records.receipt = partitionTag(records.partition)
 		if in.terms.Reader == nil { // a reader cannot commit, and two readers get equal records
-			records.receipt = h.receipt
+			records.receipt |= h.receipt
 		}
 		h.received = positionOf(response.GetNext())
 		h.queue.push(&chunk{records, h.received, now, records.averageBytes()})

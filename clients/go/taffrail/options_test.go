@@ -71,6 +71,12 @@ func TestAnErrorOrAWarningNamesEachWrongOption(t *testing.T) {
 	create := func(n NewTopic) string { return said(client.CreateTopic(ctx, n)) }
 	batch := func(o BatchOptions) string { return said(o.check(client.connection.doubts)) }
 	writer := func(o TransactionOptions) string { return said(client.NewTransactionalProducer("g", o).invalid) }
+	forward := func(partition int32) string {
+		var found Record
+		must(0, client.Read(ctx, topic, ReadOptions{}, func(_ context.Context, r *Record) error { found = *r; return ErrStop }))
+		found.Partition = partition
+		return send(found)
+	}
 	inSeconds := time.UnixMilli(time.Now().Unix())
 
 	// Each value of these takes effect, or they only mark a record as read.
@@ -103,6 +109,8 @@ func TestAnErrorOrAWarningNamesEachWrongOption(t *testing.T) {
 		{"Record.Partition", said(errorOf(client.Append(ctx, topic, 0, Record{Partition: 3}))), "WARN.*Partition"},
 		{"Record.Partition", send(Record{Topic: topic, Partition: -1}), "WARN.*Pinned"},
 		{"Record.Partition", send(Record{Topic: "copied", Partition: 3}), "WARN.*Pinned"},
+		{"Record.Partition", forward(0), "^$"},
+		{"Record.Partition", forward(3), "WARN.*Pinned"},
 		{"Record.Pinned", send(Record{Partition: -1, Pinned: true}), "error.*partition -1"},
 		{"Record.Topic", send(Record{Topic: "other"}), "WARN.*Topic"},
 		{"Record.Offset", send(Record{Offset: 5}), "WARN.*Offset"},

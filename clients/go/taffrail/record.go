@@ -51,6 +51,20 @@ func (r Record) WithDeliverAt(due time.Time) Record {
 // wasRead does not go by Topic, which users of Kafka's clients set in new records.
 func (r *Record) wasRead() bool { return r.Topic != "" && !r.AppendTime.IsZero() }
 
+// partitionShift is the number of bits of a Receipt that count deliveries. The rest is its partitionTag.
+const partitionShift = 53
+
+// partitionTag is never 0, which stands for a record that this package has not delivered.
+func partitionTag(partition int32) uint64 { return uint64(uint32(partition)%2047+1) << partitionShift }
+
+func (r *Record) deliveryNumber() uint64 { return r.Receipt % (1 << partitionShift) }
+
+// hasChangedPartition reports whether the program has set Partition, but not Pinned, in a record that it read.
+func (r *Record) hasChangedPartition() bool {
+	tag := r.Receipt - r.deliveryNumber()
+	return tag != 0 && !r.Pinned && r.wasRead() && tag != partitionTag(r.Partition)
+}
+
 func (r *Record) hasUnusedPartition() bool { return !r.Pinned && r.Partition != 0 && !r.wasRead() }
 
 // checkPartition refuses a Partition that was surely meant as the destination. Released programs

@@ -249,6 +249,7 @@ func taskOf(task *pb.Task) *Task {
 	record := Record{
 		Key: found.GetKey(), Value: found.GetValue(), Timestamp: time.UnixMilli(found.GetTimestampMs()), Partition: task.GetPartition(),
 		LeaderEpoch: found.GetLeaderEpoch(), Topic: task.GetTopic(), Offset: found.GetOffset(), AppendTime: time.UnixMilli(found.GetAppendTimeMs()),
+		Receipt: partitionTag(task.GetPartition()),
 	}
 	for _, header := range found.GetHeaders() {
 		record.Headers = append(record.Headers, Header{header.GetKey(), header.GetValue()})

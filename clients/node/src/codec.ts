@@ -8,6 +8,7 @@ import { checkDueTime, withDueTime } from "./due.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
 import { ignore } from "./lenient.js";
 import type { Log } from "./log.js";
+import { hasChangedPartition, noteOrigin } from "./origins.js";
 import type { ConsumedRecord, Data, NewRecord } from "./records.js";
 
 const RECORD_OVERHEAD_BYTES = 26; // tags, lengths and the timestamp
@@ -41,6 +42,8 @@ function checkFields(record: NewRecord, log: Log): void {
   if (typeof record !== "object" || record?.value === undefined) {
     throw new TypeError("expected a record such as { key, value }, with the value null for a tombstone");
   }
+  if ("offset" in record && hasChangedPartition(record))
+    log.once("the changed partition of a record that was read is ignored: pass { partition } as an option");
   for (const field in record) {
     if (field === "value" || field === "key" || field === "headers" || field === "timestampMs") continue;
     if (field === "deliverAt") continue;
@@ -233,7 +236,8 @@ export function decode(topic: string, partition: number, batches: readonly Recor
     const cursor = new Cursor(batch.compression === Compression.GZIP ? gunzipSync(stored) : stored);
     const [baseOffset, baseMs] = [Number(batch.baseOffset), Number(batch.baseTimestampMs)];
     const [appendTimeMs, leaderEpoch] = [Number(batch.appendTimeMs), batch.leaderEpoch];
-    for (let offset = baseOffset; cursor.at < cursor.buffer.length;) {
+    let offset = baseOffset;
+    while (cursor.at < cursor.buffer.length) {
       const outer = cursor.varint();
       if (outer !== 0x0a) {
         cursor.skip(outer);
@@ -256,6 +260,7 @@ export function decode(topic: string, partition: number, batches: readonly Recor
       records.push({ topic, partition, offset, key, value, headers, timestampMs, appendTimeMs, leaderEpoch });
       offset++;
     }
+    noteOrigin(appendTimeMs, { topic, partition, start: baseOffset, end: offset });
   }
   return records;
 }

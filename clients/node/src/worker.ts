@@ -8,6 +8,7 @@ import { withCauses } from "./errors.js";
 import type { ConsumedRecord as WireRecord } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Task as WireTask, WorkResponse } from "./generated/taffrail/v1/queue_service_pb.js";
 import { summary, withStack } from "./log.js";
+import { noteOrigin } from "./origins.js";
 import type { Outputs } from "./outputs.js";
 import { isRejection, NotThrown, retryLaterIn } from "./policy.js";
 import type { ConsumedRecord } from "./records.js";
@@ -203,6 +204,7 @@ function placeOf({ topic, partition, record }: WireTask): string {
 
 function recordOf({ topic, partition, record }: WireTask): ConsumedRecord {
   const { offset, key, value, headers, timestampMs, appendTimeMs, leaderEpoch } = record as WireRecord;
+  noteOrigin(Number(appendTimeMs), { topic, partition, start: Number(offset), end: Number(offset) + 1 });
   const buffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   return {
     topic,

@@ -102,3 +102,13 @@ test("the failed output of one task makes no dead letters of its neighbours", op
   });
   assert.deepEqual(letters, ["a"]);
 });
+
+test("a forwarded record gets a warning only if its partition was changed", options, async (t) => {
+  const { client, topic, log } = await scene(t, 2);
+  const records = [];
+  for await (const record of client.read(topic, { untilEnd: true })) records.push(record);
+  await client.send(topic, { ...records[2], value: "other" });
+  assert.deepEqual(log, []);
+  await client.send(topic, { ...records[2], partition: 1 });
+  assert.match(log[0], /changed partition/);
+});
