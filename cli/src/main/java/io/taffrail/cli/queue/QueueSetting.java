@@ -62,7 +62,7 @@ public enum QueueSetting {
     private static QueueSettings withBackoff(QueueSettings settings, Duration backoff) {
         boolean fits =
                 backoff.compareTo(settings.maxBackoff()) <= 0 || settings.maxBackoff().isZero();
-        return settings.withBackoff(backoff).withMaxBackoff(fits ? settings.maxBackoff() : backoff);
+        return (fits ? settings : settings.withMaxBackoff(backoff)).withBackoff(backoff);
     }
 
     private int count(String text) {

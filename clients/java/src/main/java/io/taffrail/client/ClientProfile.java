@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.client.connection.Doubts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;

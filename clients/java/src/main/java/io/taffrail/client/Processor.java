@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.client.connection.Doubts;
 import io.taffrail.client.process.FailurePolicy;
 import io.taffrail.client.process.Processing;
 import java.time.Duration;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.client.connection.Doubts;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordHeader;
 import java.nio.charset.StandardCharsets;

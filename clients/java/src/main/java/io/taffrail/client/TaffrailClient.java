@@ -2,6 +2,7 @@
 package io.taffrail.client;
 
 import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.Doubts;
 import io.taffrail.client.connection.Libraries;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.control.RemoteAdmin;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.connection.Doubts;
 import io.taffrail.client.process.FailurePolicy;
 import io.taffrail.model.batch.RecordHeader;
 import java.lang.reflect.Method;
@@ -178,6 +179,13 @@ class OptionsTest {
                 assertThat(logOf(row.call())).containsIgnoringCase(row.option());
             }
         }
+    }
+
+    @Test
+    void aRepeatedZeroIsLoggedOnce() {
+        Row twice = warned(QUEUE, "maxOpen", each -> each.withMaxOpen(0).withMaxOpen(0));
+
+        assertThat(logOf(twice.call())).containsOnlyOnce("maxOpen");
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.admin;
 
+import io.taffrail.client.connection.Doubts;
 import io.taffrail.model.TopicPartition;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +30,8 @@ public record NewTopic(
         boolean validateOnly) {
     public NewTopic {
         TopicPartition.requireTopicName(topic);
+        partitionCount.ifPresent(count -> Doubts.ofZero("partitionCount", count));
+        replicationFactor.ifPresent(factor -> Doubts.ofZero("replicationFactor", factor));
         configs = new TreeMap<>(configs);
         assignments = assignments.stream().map(List::copyOf).toList();
     }
@@ -40,7 +43,6 @@ public record NewTopic(
     }
 
     public NewTopic withPartitionCount(int count) {
-        Zeros.check("partitionCount", count);
         return new NewTopic(
                 topic,
                 OptionalInt.of(count),
@@ -51,7 +53,6 @@ public record NewTopic(
     }
 
     public NewTopic withReplicationFactor(int factor) {
-        Zeros.check("replicationFactor", factor);
         return new NewTopic(
                 topic, partitionCount, OptionalInt.of(factor), configs, assignments, validateOnly);
     }

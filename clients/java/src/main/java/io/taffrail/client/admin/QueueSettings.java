@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.admin;
 
+import io.taffrail.client.connection.Doubts;
 import java.time.Duration;
 
 /**
@@ -47,25 +48,25 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxAttempts(int value) {
-        Zeros.check("maxAttempts", value);
+        Doubts.ofZero("maxAttempts", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, value, backoff, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withBackoff(Duration value) {
-        Zeros.check("backoff in milliseconds", value.toMillis());
+        Doubts.ofZero("backoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, value, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withMaxBackoff(Duration value) {
-        Zeros.check("maxBackoff in milliseconds", value.toMillis());
+        Doubts.ofZero("maxBackoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, value, timeout, delay, maxOpen);
     }
 
     public QueueSettings withTimeout(Duration value) {
-        Zeros.check("timeout in milliseconds", value.toMillis());
+        Doubts.ofZero("timeout in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, value, delay, maxOpen);
     }
@@ -84,7 +85,7 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxOpen(int value) {
-        Zeros.check("maxOpen", value);
+        Doubts.ofZero("maxOpen", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, timeout, delay, value);
     }

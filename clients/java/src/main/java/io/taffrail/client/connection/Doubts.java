@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.client;
+package io.taffrail.client.connection;
 
-import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.ProducerSettings;
 import io.taffrail.model.batch.RecordHeader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -15,11 +15,11 @@ import org.slf4j.LoggerFactory;
  * Warnings about input that is probably a mistake, but with which released programs run.
  * Thread-safe.
  */
-final class Doubts {
-    static final String DELIVER_AT = "taffrail-deliver-at";
+public final class Doubts {
+    public static final String DELIVER_AT = "taffrail-deliver-at";
 
     /** Messages that were logged. They contain no values, so there are few. */
-    static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
+    public static final Set<String> WARNED = ConcurrentHashMap.newKeySet();
 
     private static final List<String> VARIABLES =
             List.of(
@@ -45,24 +45,31 @@ final class Doubts {
     private Doubts() {}
 
     /** Logs a mistake once in a process, because a program may repeat it with each record. */
-    static void warn(String message, Object... values) {
+    public static void warn(String message, Object... values) {
         if (!WARNED.contains(message) && WARNED.add(message)) {
             HealthLog.LOG.warn(message, values);
         }
     }
 
     /** Accepts the years 1973 to 5138. The present is outside of them in any other unit. */
-    static boolean isUsualTime(long ms) {
+    public static boolean isUsualTime(long ms) {
         return ms >= 100_000_000_000L && ms < 100_000_000_000_000L;
     }
 
-    static void ofTime(String name, long ms) {
+    public static void ofTime(String name, long ms) {
         if (ms != 0 && !isUsualTime(ms)) {
             warn(name + " is {}, which counts as milliseconds since 1970", ms);
         }
     }
 
-    static void ofHeader(RecordHeader header) {
+    /** Checks a setting whose 0 a request cannot tell from one that is not set. */
+    public static void ofZero(String name, long value) {
+        if (value == 0) {
+            warn(name + " is 0, which stands for the default: leave it out, or pass more");
+        }
+    }
+
+    public static void ofHeader(RecordHeader header) {
         String name = String.valueOf(header.key());
         if (name.equals(DELIVER_AT)) {
             if (!DUE_TIME.matcher(StandardCharsets.UTF_8.decode(header.value())).matches()) {
@@ -75,7 +82,7 @@ final class Doubts {
     }
 
     /** Checks pairs of settings. Their constructor cannot, because they are set one at a time. */
-    static void ofSettings(ProducerSettings settings) {
+    public static void ofSettings(ProducerSettings settings) {
         if (settings.linger().compareTo(settings.deliveryTimeout()) >= 0) {
             warn("linger is not below deliveryTimeout, so records can fail unsent");
         }
@@ -85,7 +92,7 @@ final class Doubts {
         }
     }
 
-    static void ofVariables(Set<String> names) {
+    public static void ofVariables(Set<String> names) {
         List<String> misspelt =
                 names.stream()
                         .filter(SIMILAR.asMatchPredicate())
