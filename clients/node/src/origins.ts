@@ -26,7 +26,8 @@ export function noteOrigin(appendTimeMs: number, range: Range): void {
   if (appendTimeMs <= forgottenMs) return;
   const ranges = byAppendTime.get(appendTimeMs) ?? [];
   const before = ranges.find(
-    ({ topic, partition, end }) => end === range.start && partition === range.partition && topic === range.topic,
+    ({ topic, partition, end }) =>
+      end === range.start && partition === range.partition && topic === range.topic,
   );
   if (before) {
     before.end = range.end;

@@ -7,7 +7,8 @@ import java.util.Optional;
  * Open task as a page stores it.
  *
  * @param keyHash hash of the record's key, or 0 if it waits for no other record
- * @param losses number of workers that disappeared while they held it, or failed it as they stopped (Q6)
+ * @param losses number of workers that disappeared while they held it, or failed it as they stopped
+ *     (Q6)
  * @param holder worker of the latest grant, if there was one
  */
 public record StoredTask(
