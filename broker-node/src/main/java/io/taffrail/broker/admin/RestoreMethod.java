@@ -229,6 +229,7 @@ final class RestoreMethod {
                                                         .setTierId(tier.get().tierId().toString()))
                                         .setSourceTierId(source.get().toString())
                                         .setExisted(true)
+                                        .addWarnings(RestoreWarnings.ofTakeOver(source.get()))
                                         .build());
     }
 
@@ -256,6 +257,8 @@ final class RestoreMethod {
             RestoreTopicRequest request, StoredTopic source, long deadlineNanos) {
         RestoreSource.requireWhole(
                 source, request.getConfigsMap(), request.getAcceptLoss(), access.clock().wallMs());
+        List<String> warnings =
+                RestoreWarnings.check(source, request, view.clusterId(), access.clock().wallMs());
         TierTopic topic = describe(request, source);
         List<Restored> planned =
                 source.partitions().stream()
@@ -273,7 +276,7 @@ final class RestoreMethod {
                 acquire(TierTranslator.toModel(topic.getPlace()), true)
                         .thenCompose(free -> send(command(topic, planned), true));
         if (request.getValidateOnly()) {
-            return checked.thenApply(answer -> response(answer, source, planned));
+            return checked.thenApply(answer -> response(answer, source, planned, warnings));
         }
         return checked.thenApply(answer -> before(deadlineNanos, answer))
                 .thenCompose(
@@ -281,7 +284,8 @@ final class RestoreMethod {
                 .thenCompose(
                         written ->
                                 commit(topic, written)
-                                        .thenApply(done -> response(done, source, written)));
+                                        .thenApply(
+                                                done -> response(done, source, written, warnings)));
     }
 
     private int stayingBrokers() {
@@ -419,7 +423,10 @@ final class RestoreMethod {
     }
 
     private RestoreTopicResponse response(
-            AdministerResponse answer, StoredTopic source, List<Restored> partitions) {
+            AdministerResponse answer,
+            StoredTopic source,
+            List<Restored> partitions,
+            List<String> warnings) {
         ChangeResult result = ChangeResult.of(answer);
         TopicDescription.Builder topic =
                 descriptions
@@ -451,7 +458,7 @@ final class RestoreMethod {
                                                     Duration.ZERO))));
             addLoss(response, stored);
         }
-        return response.setTopic(topic).build();
+        return response.setTopic(topic).addAllWarnings(warnings).build();
     }
 
     private static void addLoss(

@@ -66,7 +66,7 @@ final class RestoreSource {
             throw StatusTranslator.toException(
                     LogFailure.of(
                             LogError.UNKNOWN_TOPIC,
-                            "%s has no topic '%s'%s: 'taffrail tier list' shows its topics"
+                            "%s has no topic '%s'%s: 'taffrail tier list' shows its topics. To undelete one, first put back the tier that 'topic delete' printed"
                                     .formatted(
                                             location,
                                             topic,

@@ -13,6 +13,7 @@ import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.TierDeletion;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,6 +126,10 @@ final class RetiredTiers {
      * retired.
      */
     private Retirement prepare(TierId tierId, long retiredMs, MetadataImage image, long nowMs) {
+        LOG.info(
+                "the tier {} was retired at {}, because its topic was deleted or is no longer tiered. An undelete needs the objects of that folder",
+                tierId,
+                Instant.ofEpochMilli(retiredMs));
         TierDeletion deletion = new TierDeletion(store, tierId, retiredMs);
         if (!notesDeletions(image) && retiredMs < Math.max(startMs, nowMs - ASK_AGAIN.toMillis())) {
             deletion.assumeBegun();

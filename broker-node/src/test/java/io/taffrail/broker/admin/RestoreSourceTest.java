@@ -4,6 +4,7 @@ package io.taffrail.broker.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierId;
@@ -118,6 +119,37 @@ class RestoreSourceTest {
         RestoreSource.requireWhole(topic, Map.of("retention.ms", "1"), false, DAY_MS + 1);
         assertThatThrownBy(() -> RestoreSource.requireWhole(topic, Map.of(), false, DAY_MS + 1))
                 .hasMessageContaining("--config retention.ms=-1");
+    }
+
+    private static List<String> warnings(RestoreTopicRequest.Builder request, String clusterId) {
+        return RestoreWarnings.check(
+                topic(Optional.empty()), request.build(), clusterId, DAY_MS + 1);
+    }
+
+    private static RestoreTopicRequest.Builder with(String key, String value) {
+        return RestoreTopicRequest.newBuilder().putConfigs(key, value);
+    }
+
+    @Test
+    void loweredRetentionThatDeletesRecordsMustBeAccepted() {
+        for (String key : List.of("retention.ms", "retention.bytes")) {
+            assertThatThrownBy(() -> warnings(with(key, "99"), "c"))
+                    .hasMessageContainingAll(key, "up to 10", "--accept-loss");
+            assertThat(warnings(with(key, "99").setAcceptLoss(true), "c"))
+                    .containsExactly(key + "=99 deletes up to 10 restored records at once");
+            assertThat(warnings(with(key, "-1"), "c")).isEmpty();
+        }
+        assertThat(warnings(with("retention.bytes", "100"), "c")).isEmpty();
+        assertThat(warnings(with("retention.ms", Long.toString(DAY_MS)), "c")).hasSize(1);
+    }
+
+    @Test
+    void takeOverFromAnotherClusterNamesWhatItDeletes() {
+        RestoreTopicRequest.Builder request = RestoreTopicRequest.newBuilder().setTakeOver(true);
+
+        assertThat(warnings(request, "c")).isEmpty();
+        assertThat(String.join(" ", warnings(request, "other")))
+                .contains(ORIGINAL.tierId().toString(), "topic delete");
     }
 
     @Test

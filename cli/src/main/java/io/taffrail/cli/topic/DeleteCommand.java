@@ -5,8 +5,12 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.model.TopicId;
 import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -18,6 +22,8 @@ import picocli.CommandLine.Parameters;
         name = "delete",
         description = "Delete a topic and all its records, without asking for confirmation.")
 final class DeleteCommand implements Callable<Integer> {
+    private static final Duration DESCRIBE_AT_MOST = Duration.ofSeconds(6);
+
     private final Streams streams;
     private final Connection connection;
 
@@ -35,6 +41,7 @@ final class DeleteCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         QueueLosses losses = new QueueLosses(connection, streams, name);
         losses.prepare();
+        Optional<String> objects = noteOnObjects();
         TopicId deleted = connection.ask(admin -> admin.deleteTopic(name));
         if (output.json()) {
             JsonLines.print(
@@ -45,7 +52,25 @@ final class DeleteCommand implements Callable<Integer> {
                     });
         }
         streams.err().println("deleted the topic '" + name + "', id " + deleted);
+        objects.ifPresent(note -> streams.err().println(note));
         losses.warnOfDeletion();
         return ExitCode.OK;
+    }
+
+    /** Never fails, because a topic that cannot be described must still be deletable. */
+    private Optional<String> noteOnObjects() {
+        try (TaffrailClient client = connection.open(DESCRIBE_AT_MOST)) {
+            return TaffrailClient.await(client.admin().describeTopic(name))
+                    .tierId()
+                    .map(DeleteCommand::noteOnTier);
+        } catch (TaffrailException e) {
+            return Optional.of("warning: cannot tell whether it had a tier: " + e.getMessage());
+        }
+    }
+
+    private static String noteOnTier(String tier) {
+        return ("Its objects in the store are deleted too, unless another cluster has taken them over: the tier %s, and all tiers that it took over."
+                        + " Other clusters that read them lose these records. To undelete, put the objects back and run 'taffrail topic restore' with --take-over.")
+                .formatted(tier);
     }
 }

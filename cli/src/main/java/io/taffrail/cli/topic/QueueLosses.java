@@ -38,6 +38,13 @@ final class QueueLosses {
         before = describe();
     }
 
+    /** Returns the queues that use the topic, or warns that they are unknown. */
+    List<QueueDescription> queues() {
+        List<QueueDescription> queues = describe();
+        failure.ifPresent(why -> streams.err().warn("cannot tell which queues use it: " + why));
+        return queues;
+    }
+
     void warnOfTrim() {
         for (QueueDescription after : before.isEmpty() ? before : describe()) {
             for (QueueDescription queue : before) {

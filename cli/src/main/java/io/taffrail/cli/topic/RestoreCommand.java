@@ -10,6 +10,7 @@ import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.control.RemoteAdmin;
@@ -18,6 +19,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.tier.TierId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -65,7 +67,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--accept-loss",
             description =
-                    "Restore the intact records although objects are missing. Also go on although taking over deletes records that were uploaded after an earlier restore.")
+                    "Restore the intact records although objects are missing. Also go on although taking over deletes records that were uploaded after an earlier restore, or although a lower retention deletes restored records.")
     private boolean acceptLoss;
 
     @Option(
@@ -99,7 +101,10 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Reply<RestoredTopic> reply = send(request());
+        TopicRestore request = request();
+        List<QueueDescription> queues = new QueueLosses(connection, streams, name).queues();
+        requireNoWorkers(queues, request);
+        Reply<RestoredTopic> reply = send(request);
         RestoredTopic restored = reply.value();
         if (output.json()) {
             ProtoJson.print(streams.out(), reply);
@@ -118,8 +123,32 @@ final class RestoreCommand implements Callable<Integer> {
             explain(restored);
             TopicWarnings.ofSettings(name, plainConfigs(), restored.topic().configs())
                     .forEach(streams.err()::warn);
+            queues.forEach(queue -> streams.err().warn(effectOn(queue)));
         }
+        restored.warnings().forEach(streams.err()::warn);
         return ExitCode.OK;
+    }
+
+    /** Refuses to bring back records that workers would run again before anyone can skip them. */
+    private void requireNoWorkers(List<QueueDescription> queues, TopicRestore request)
+            throws CommandFailedException {
+        for (QueueDescription queue : queues) {
+            if (queue.workers() > 0
+                    && queue.settings().topic().equals(name)
+                    && !send(request.withValidateOnly(true)).value().existed()) {
+                throw new CommandFailedException(
+                        "stop the workers before the restore, because " + effectOn(queue));
+            }
+        }
+    }
+
+    private String effectOn(QueueDescription queue) {
+        if (!queue.settings().topic().equals(name)) {
+            return "the queue '%s' may count all restored records as dead letters, also redriven ones. 'taffrail topic trim' discards them"
+                    .formatted(queue.queue());
+        }
+        return "the queue '%s' runs all restored records again, also finished ones. To skip them, run 'taffrail queue reset %s --to @TIME' after the restore, before its workers start"
+                .formatted(queue.queue(), queue.queue());
     }
 
     private TopicRestore request() {

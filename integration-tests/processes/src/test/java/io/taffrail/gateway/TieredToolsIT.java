@@ -295,7 +295,8 @@ class TieredToolsIT {
                 run(here, 0, "produce " + topic + " --partition 1 --message early");
                 awaitUploads(shared, topic, 1);
             }
-            run(there, 0, "topic restore taken --take-over");
+            assertThat(run(there, 0, "topic restore taken --take-over"))
+                    .contains("last wrote", "If its cluster still runs");
 
             run(here, 0, "produce taken --partition 1 --message late");
             Deadline.await(
@@ -358,8 +359,9 @@ class TieredToolsIT {
         String restore = "topic restore undone --take-over";
         String consume = "consume undone --from earliest --until-end";
 
+        run(there, 0, "queue create redone --topic undone");
         deleteAndPutBack(there, backup, location);
-        assertThat(run(there, 0, restore)).contains("offsets 4\n");
+        assertThat(run(there, 0, restore)).contains("offsets 4\n", "queue reset redone");
         assertThat(run(there, 0, consume)).contains("record1\nrecord2\nrecord3\nrecord4\n");
 
         List<Path> objects =
@@ -380,7 +382,7 @@ class TieredToolsIT {
 
     private static void deleteAndPutBack(Taffrail there, Path backup, Path location)
             throws Exception {
-        run(there, 0, "topic delete undone");
+        assertThat(run(there, 0, "topic delete undone")).containsPattern("the tier [0-9a-f-]{36}");
         Deadline.await(
                 "the objects are gone",
                 () -> {

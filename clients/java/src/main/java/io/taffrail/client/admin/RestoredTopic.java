@@ -15,6 +15,7 @@ import java.util.List;
  * @param lostOffsets number of offsets whose objects are known to be missing or damaged
  * @param skippedOffsets number of offsets between the partitions' starts and ends that have no
  *     object. Readers skip them
+ * @param warnings what retention or the take-over will delete, for people
  */
 public record RestoredTopic(
         TopicDescription topic,
@@ -23,10 +24,12 @@ public record RestoredTopic(
         boolean existed,
         List<String> losses,
         long lostOffsets,
-        long skippedOffsets) {
+        long skippedOffsets,
+        List<String> warnings) {
     public RestoredTopic {
         missingPartitions = List.copyOf(missingPartitions);
         losses = List.copyOf(losses);
+        warnings = List.copyOf(warnings);
     }
 
     /** Creates the result of a restore without a loss. */
@@ -35,6 +38,6 @@ public record RestoredTopic(
             String sourceTierId,
             List<Integer> missingPartitions,
             boolean existed) {
-        this(topic, sourceTierId, missingPartitions, existed, List.of(), 0, 0);
+        this(topic, sourceTierId, missingPartitions, existed, List.of(), 0, 0, List.of());
     }
 }

@@ -72,7 +72,8 @@ final class TopicValues {
                 answer.getExisted(),
                 answer.getLossesList(),
                 answer.getLostOffsets(),
-                answer.getSkippedOffsets());
+                answer.getSkippedOffsets(),
+                answer.getWarningsList());
     }
 
     private static String partitioner(io.taffrail.api.v1.Partitioner partitioner) {

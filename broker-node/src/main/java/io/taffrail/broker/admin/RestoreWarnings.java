@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.api.v1.RestoreTopicRequest;
+import io.taffrail.model.config.TopicSetting;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.bucket.StoredTopic;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Forecast of what a cluster deletes after a restore (S14). Pure. */
+final class RestoreWarnings {
+    private RestoreWarnings() {}
+
+    /** Returns the warnings. Refuses a lowered retention that deletes records, unless accepted. */
+    static List<String> check(
+            StoredTopic topic, RestoreTopicRequest request, String clusterId, long nowMs) {
+        List<String> warnings = new ArrayList<>();
+        for (TopicSetting setting :
+                List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
+            long limit = limit(request.getConfigsOrDefault(setting.key(), "-1"));
+            long records =
+                    topic.partitions().stream()
+                            .filter(each -> measure(setting, each, nowMs) > limit)
+                            .mapToLong(RestoreWarnings::records)
+                            .sum();
+            if (records == 0) {
+                continue;
+            }
+            String warning =
+                    "%s=%d deletes up to %d restored records at once"
+                            .formatted(setting.key(), limit, records);
+            String stored = topic.configs().getOrDefault(setting.key(), "-1");
+            if (limit < limit(stored) && !request.getAcceptLoss()) {
+                throw StoreAdmission.refusal(
+                        "%s. The stored value is %s. Check the unit, or give --accept-loss"
+                                .formatted(warning, stored));
+            }
+            warnings.add(warning);
+        }
+        if (request.getTakeOver() && !topic.clusterId().equals(clusterId)) {
+            if (topic.writeTimeMs() > 0) {
+                Instant written = Instant.ofEpochMilli(topic.writeTimeMs());
+                warnings.add(
+                        "the cluster %s last wrote this topic to the store at %s. It has %d bytes there"
+                                .formatted(topic.clusterId(), written, topic.bytes()));
+            }
+            warnings.add(ofTakeOver(topic.tier().tierId()));
+        }
+        return warnings;
+    }
+
+    static String ofTakeOver(TierId source) {
+        return "after the take-over, retention and 'topic delete' here delete the objects of tier %s. If its cluster still runs, it loses these records: rehearse without --take-over"
+                .formatted(source);
+    }
+
+    private static long measure(TopicSetting setting, StoredTopic.Partition partition, long nowMs) {
+        return setting == TopicSetting.RETENTION_MS
+                ? nowMs - partition.expiryTimeMs().orElse(nowMs)
+                : partition.bytes();
+    }
+
+    private static long records(StoredTopic.Partition partition) {
+        return partition.endOffset() - partition.logStartOffset() - partition.skippedOffsets();
+    }
+
+    private static long limit(String value) {
+        try {
+            long limit = Long.parseLong(value.strip());
+            return limit < 0 ? Long.MAX_VALUE : limit;
+        } catch (NumberFormatException e) {
+            return Long.MAX_VALUE; // the controller refuses the value
+        }
+    }
+}
