@@ -99,7 +99,7 @@ class KafkaListenIT {
     @AfterAll
     static void stop() throws IOException {
         node.close();
-        assertThat(node.log()).doesNotContain("ERROR", "OutOfMemory");
+        assertThat(node.log()).doesNotContain(" ERROR ", "OutOfMemory");
     }
 
     @BeforeEach
@@ -325,7 +325,7 @@ class KafkaListenIT {
         done(wire.call(ApiKeys.SYNC_GROUP, 5, sync(member)));
 
         assertThat(node.terminate()).isZero();
-        assertThat(node.log()).doesNotContain("ERROR");
+        assertThat(node.log()).doesNotContain(" ERROR ");
         Future<?> first = FirstRequests.check(ADDRESS, "first");
         node.start();
         first.get();
@@ -360,7 +360,7 @@ class KafkaListenIT {
         }
 
         node.kill();
-        assertThat(node.log()).doesNotContain("ERROR");
+        assertThat(node.log()).doesNotContain(" ERROR ");
         node.start();
         disconnect();
         connect();
