@@ -317,6 +317,22 @@ tests:
           - labels: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing", severity="critical", instance="stuck:9652"}
             value: 1
 
+  - name: a queue with due records loses its workers
+    interval: 1m
+    input_series:
+      - series: taffrail_queue_workers{instance="n1:9652", queue="mail"}
+        values: 1x4 0x9
+      - series: taffrail_queue_oldest_due_age_seconds{instance="n1:9652", queue="mail"}
+        values: 700x14
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailQueueWithoutWorkers"}
+        eval_time: 4m
+      - expr: ALERTS{alertname="TaffrailQueueWithoutWorkers"}
+        eval_time: 11m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailQueueWithoutWorkers", alertstate="firing", severity="warning", queue="mail"}
+            value: 1
+
   - name: a queue is held up and ages while its coordinator changes, and another one only briefly
     interval: 1m
     input_series:

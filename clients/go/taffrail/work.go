@@ -211,6 +211,15 @@ func (w *worker) accept(response *pb.WorkResponse) (lost []*pb.Task) {
 	if w.err != nil {
 		w.releaseLocked()
 	}
+	var running []string
+	for _, p := range w.places {
+		if p.task != nil {
+			running = append(running, p.task.GetId())
+		}
+	}
+	if len(running) > 0 && len(running)+len(w.waiting) > len(w.places) {
+		w.settler.add(&pb.SettleRequest{Running: running, Resume: w.resume})
+	}
 	return lost
 }
 

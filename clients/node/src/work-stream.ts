@@ -108,6 +108,8 @@ export class Settler {
           retry: all.flatMap((each) => each.retry),
           reject: all.flatMap((each) => each.reject),
           release: all.flatMap((each) => each.release),
+          running: all.flatMap((each) => each.running),
+          resume: all.find((each) => each.resume)?.resume,
           stop: all.find((each) => each.stop)?.stop,
         }),
       );

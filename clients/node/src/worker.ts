@@ -89,6 +89,8 @@ export class Worker implements TaskListener {
     this.#waiting.push(...response.tasks);
     this.#signalLosses(response);
     if (this.#stopping) this.stop();
+    if (this.#running.size > 0 && this.#running.size + this.#waiting.length > this.concurrency)
+      this.#settler.add({ running: [...this.#running.keys()].map((task) => task.id), resume: this.#resume });
     void this.#begin();
   }
 

@@ -35,6 +35,9 @@ class Places:
     def end(self, place: Place) -> None:
         self._running.discard(place)
 
+    def ids(self) -> list[str]:
+        return [each.id for each in self._running]
+
     def lose(self, response: wire.WorkResponse) -> list[Place]:
         """Returns the newly lost tasks: those that are named, or whose record comes again."""
         named, again = set(response.lost), set(map(_name_of, response.tasks))

@@ -242,6 +242,9 @@ class Worker:
             self._waiting.extend(response.tasks)
             if self._stopping:
                 self._release()
+            running = self._places.ids()
+            if running and len(running) + len(self._waiting) > self._concurrency:
+                self._settler.add(wire.SettleRequest(running=running, resume=self._resume))
         if response.tasks or is_stop_due:
             self._changed.notify()
         for place in lost:

@@ -281,6 +281,20 @@ groups:
             Run `taffrail queue describe QUEUE`. It names the limit or the fault.
           manual: docs/operations.md#taffrailqueueheldup
 
+      - alert: TaffrailQueueWithoutWorkers
+        expr: >-
+          max without (instance, pod) (taffrail_queue_oldest_due_age_seconds) > 600
+          and max without (instance, pod) (taffrail_queue_workers) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The queue {{ $labels.queue }} has no worker, and a record has been due for 15 minutes.
+          description: No job is done until a worker connects.
+          runbook: >-
+            Run `taffrail queue describe QUEUE`. Start or repair its workers.
+          manual: docs/operations.md#taffrailqueuewithoutworkers
+
       - alert: TaffrailQueueNearRetention
         expr: >-
           max without (instance, pod) (taffrail_queue_retention_used_ratio) > 0.5

@@ -32,7 +32,7 @@ record QueueDescriptions(
                         .setDeadTotal(figures.entry().dead())
                         .setExpiredTotal(figures.entry().expired())
                         .setDeadLettersExpiredTotal(figures.entry().deadExpired())
-                        .setProblem(problem(settings).or(figures::obstacle).orElse(""));
+                        .setProblem(problem(settings).or(figures::obstacle).or(() -> earlyDeletion(figures)).orElse(""));
         List<QueueFigures.Partition> partitions =
                 figures.partitions().stream()
                         .filter(each -> image.topic(each.id().topicId()).isPresent())
@@ -110,6 +110,16 @@ record QueueDescriptions(
         }
         return hazard(settings.topic(), settings.delayMs())
                 .or(() -> hazard(settings.deadTopic(), 0));
+    }
+
+    private Optional<String> earlyDeletion(QueueFigures figures) {
+        String name = figures.entry().settings().topic();
+        String why =
+                "topic %s deletes records after %d ms, before some delayed tasks are due: raise its retention.ms well above %d";
+        return image.topic(name)
+                .map(topic -> QueueTopics.retentionMs(topic, defaults).orElse(Long.MAX_VALUE))
+                .filter(ms -> ms < figures.longestDelayMs())
+                .map(ms -> why.formatted(name, ms, figures.longestDelayMs()));
     }
 
     private Optional<String> hazard(String name, long delayMs) {

@@ -62,7 +62,7 @@ final class QueueRules {
                 "done",
                 "there may be %d outcomes in all, but there are %d".formatted(MAX_OUTCOMES, count));
         require(
-                count > 0 || !request.getStop().isEmpty(),
+                count > 0 || request.getRunningCount() > 0 || !request.getStop().isEmpty(),
                 "done",
                 "an outcome or stop is required");
         for (TaskRetry retry : request.getRetryList()) {

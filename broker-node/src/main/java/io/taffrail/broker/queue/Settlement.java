@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Request of Settle with its ids decoded. Immutable. */
-record Settlement(List<Item> items, Optional<TaskIds.Resume> stop, Optional<String> principal) {
+record Settlement(List<Item> items, Optional<TaskIds.Resume> stop, List<TaskId> running, Optional<Holder> runner, Optional<String> principal) {
     /** Outcome of one task, with the id as its worker has sent it. */
     record Item(String text, TaskId id, Outcome outcome) {}
 
@@ -48,11 +48,19 @@ record Settlement(List<Item> items, Optional<TaskIds.Resume> stop, Optional<Stri
         for (String id : request.getReleaseList()) {
             items.add(new Item(id, ids.task(id, "release"), RELEASE));
         }
+        List<TaskId> running = new ArrayList<>();
+        for (String id : request.getRunningList()) {
+            running.add(ids.task(id, "running"));
+        }
         return new Settlement(
                 items,
                 request.getStop().isEmpty()
                         ? Optional.empty()
                         : Optional.of(ids.resume(request.getStop(), "stop")),
+                running,
+                running.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(WorkTranslator.holder(asked, request.getResume())),
                 WorkTranslator.principal(asked));
     }
 
@@ -70,6 +78,7 @@ record Settlement(List<Item> items, Optional<TaskIds.Resume> stop, Optional<Stri
      */
     SettleResponse applyTo(TaskQueue queue, Moment now) throws RefusedException {
         SettleResponse.Builder response = SettleResponse.newBuilder();
+        runner.ifPresent(holder -> queue.onRunning(holder, running));
         for (Item item : items) {
             Optional<LogFailure> refusal = queue.settle(item.id, item.outcome, principal, now);
             QueueChanges.require(refusal.filter(why -> why.error() != LogError.GRANT_LOST));

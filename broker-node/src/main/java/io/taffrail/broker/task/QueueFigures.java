@@ -11,6 +11,7 @@ import java.util.Optional;
  *
  * @param waiting open tasks that wait for a worker, or for their key
  * @param delayed open tasks that wait for their time
+ * @param longestDelayMs least retention with which the delayed tasks of its topic reach their time
  * @param obstacle reason why records are not taken, or dead letters not stored
  */
 public record QueueFigures(
@@ -22,6 +23,7 @@ public record QueueFigures(
         int delayed,
         int held,
         int dying,
+        long longestDelayMs,
         Optional<String> obstacle) {
     /**
      * Progress in one partition.

@@ -59,6 +59,9 @@ final class Task {
      */
     long scheduledMs;
 
+    /** Time of its append. A new coordinator does not know it. */
+    long appendTimeMs = Long.MAX_VALUE;
+
     Task(Lane lane, StoredTask stored) {
         this.lane = lane;
         this.offset = stored.offset();

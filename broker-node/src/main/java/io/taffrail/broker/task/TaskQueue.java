@@ -129,6 +129,19 @@ public final class TaskQueue {
         return settlements.settle(id, outcome, principal);
     }
 
+    /** Lets the lost tasks that a worker still runs take its room again (Q3). */
+    public void onRunning(Holder holder, List<TaskId> running) {
+        for (TaskId id : running) {
+            Lane lane = table.lanes().get(id.partition());
+            Task task = lane == null ? null : lane.open.get(id.offset());
+            boolean isHeld =
+                    task != null && task.state == State.HELD && task.grant.equals(id.grant());
+            if (!isHeld && id.grant().isAfter(Grant.NONE) && !id.grant().isAfter(grants.last())) {
+                workers.claimLoss(holder, id);
+            }
+        }
+    }
+
     /** Gives a worker no more tasks, and releases those after {@code received}. */
     public void stop(Holder holder, Grant received) {
         settlements.stop(holder, received);
@@ -334,6 +347,7 @@ public final class TaskQueue {
         int held = 0;
         int dying = 0;
         int delayed = 0;
+        long longestDelayMs = 0;
         Map<PartitionId, QueueFigures.Due> due = new TreeMap<>();
         for (Lane lane : lanes) {
             due.put(lane.partition, lane.due(settings()));
@@ -345,6 +359,10 @@ public final class TaskQueue {
                     dying++;
                 } else if (task.dueMs > table.wallMs()) {
                     delayed++;
+                    if (!lane.isOfDeadTopic()) {
+                        long sinceMs = Math.min(task.appendTimeMs, table.wallMs());
+                        longestDelayMs = Math.max(longestDelayMs, task.dueMs - sinceMs);
+                    }
                 }
             }
         }
@@ -357,6 +375,7 @@ public final class TaskQueue {
                 delayed,
                 held,
                 dying,
+                longestDelayMs,
                 obstacle());
     }
 

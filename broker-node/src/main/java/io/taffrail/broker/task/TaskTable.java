@@ -142,6 +142,7 @@ final class TaskTable {
                                 Optional.empty(),
                                 Grant.NONE));
         record.defect().ifPresent(why -> explain(task, why));
+        task.appendTimeMs = record.appendTimeMs();
         task.scheduledMs =
                 record.dueMs() > record.appendTimeMs() + lane.delayMs(settings)
                         ? record.dueMs()

@@ -36,6 +36,9 @@ final class Workers {
     /** Number of unanswered lost attempts at each record, by its id without a grant. */
     private final Map<TaskId, Integer> copies = new HashMap<>();
 
+    /** Lost attempts that only their worker has named. They give no right to a late success. */
+    private final Set<Grant> claimed = new LinkedHashSet<>();
+
     private long crowdedSinceMs = Long.MAX_VALUE;
     private boolean isCrowded;
 
@@ -216,8 +219,25 @@ final class Workers {
 
     /** Notes that a held task is about to be taken from its worker, which may go on with it. */
     void announceLoss(Task task) {
-        Worker worker = holderOf(task);
-        TaskId id = task.id();
+        addLost(holderOf(task), task.id());
+    }
+
+    /** Notes a lost task that a failover or the end of a lease has made the queue forget. */
+    void claimLoss(Holder holder, TaskId id) {
+        Worker worker = workers.get(holder.workerId());
+        if (worker != null
+                && !worker.isForeignTo(holder.principal())
+                && worker.lost.size() < worker.places
+                && !losers.containsKey(id.grant())) {
+            addLost(worker, id);
+            claimed.add(id.grant());
+        }
+    }
+
+    private void addLost(Worker worker, TaskId id) {
+        if (claimed.contains(id.grant())) { // a false claim gives way to the real loss
+            forgetLost(losers.get(id.grant()), id.grant());
+        }
         worker.lost.put(id.grant(), id);
         worker.seats.values().forEach(seat -> seat.unannounced.add(id));
         losers.put(id.grant(), worker);
@@ -235,8 +255,9 @@ final class Workers {
                 || !worker.lost.get(id.grant()).equals(id)) {
             return false;
         }
+        boolean isProven = !claimed.contains(id.grant());
         forgetLost(worker, id.grant());
-        return true;
+        return isProven;
     }
 
     /** Frees the room of the lost tasks that the worker has never received. */
@@ -250,6 +271,7 @@ final class Workers {
         TaskId id = worker.lost.remove(grant);
         worker.seats.values().forEach(seat -> seat.unannounced.remove(id));
         losers.remove(grant);
+        claimed.remove(grant);
         copies.computeIfPresent(recordOf(id), (record, count) -> count == 1 ? null : count - 1);
         memory.tasks().add(-Task.BYTES);
     }

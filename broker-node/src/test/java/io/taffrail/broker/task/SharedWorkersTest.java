@@ -28,6 +28,31 @@ class SharedWorkersTest {
     }
 
     @Test
+    void aHungWorkerTellsANewCoordinatorWhatTakesItsRoom() {
+        Client hung = mail.join(1);
+        mail.append(0);
+        mail.pass(QueueDriver.TIMEOUT_MS);
+        mail.append(0);
+        mail.failOver();
+        mail.queue().onRunning(hung.holder, List.of(hung.tasks.get(0).id()));
+        hung.settle(hung.tasks.remove(1).id(), new Outcome.Release());
+        mail.pass(ATTEMPT_MS);
+        assertThat(hung.offsets()).containsExactly(0L);
+        assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("all workers");
+        hung.settle(DONE);
+        assertThat(hung.tasks).extracting(Delivery.Dealt::attempt).containsExactly(1);
+    }
+
+    @Test
+    void aDelayedJobShowsTheRetentionThatItNeeds() {
+        long nowMs = mail.now().wallMs();
+        mail.topic.append(0, nowMs, nowMs + 9_000, Optional.empty(), 100);
+        mail.join(1);
+        mail.pass(2_000);
+        assertThat(mail.queue().figures().longestDelayMs()).isEqualTo(9_000);
+    }
+
+    @Test
     void aBurstGoesToTheWorkersWithTheFewestTasks() {
         Client busy = mail.join(8);
         mail.append(0, 0, 0);

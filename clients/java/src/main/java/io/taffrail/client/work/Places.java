@@ -35,6 +35,10 @@ final class Places {
         return place;
     }
 
+    List<String> ids() {
+        return running.stream().map(place -> place.task.getId()).toList();
+    }
+
     /** Frees a place, and returns whether {@link #lose} has interrupted its thread. */
     boolean end(Place place) {
         running.remove(place);

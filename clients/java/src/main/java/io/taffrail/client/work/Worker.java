@@ -284,7 +284,11 @@ public final class Worker implements TaskStream.Listener {
             settler.add(SettleRequest.newBuilder().setStop(response.getResume()).build());
         }
         boolean releasesAll = isStopping();
-        release(task -> releasesAll || response.getLostList().contains(task.getId()));
+        boolean hasLosses = response.getLostCount() > 0;
+        release(task -> releasesAll || (hasLosses && !response.getTasksList().contains(task)));
+        synchronized (settler) { // so that no outcome overtakes the report
+            overload().ifPresent(settler::add);
+        }
         opened.complete(null);
         for (Place place : lost) {
             LOG.warn(
@@ -293,6 +297,15 @@ public final class Worker implements TaskStream.Listener {
                     place.task.getAttempt(),
                     place.name);
         }
+    }
+
+    /** Names the running tasks if the queue has dealt more than there is room for. */
+    private synchronized Optional<SettleRequest> overload() {
+        List<String> ids = places.ids();
+        if (ids.isEmpty() || ids.size() + waiting.size() <= concurrency) {
+            return Optional.empty();
+        }
+        return Optional.of(SettleRequest.newBuilder().addAllRunning(ids).setResume(resume).build());
     }
 
     @Override
