@@ -18,6 +18,7 @@ import { type Outcome, readTasks, Settler, type TaskListener } from "./work-stre
 const MAX_ERROR_CHARACTERS = 512;
 const MAX_DELAY_MS = 365 * 86_400_000;
 const OPEN_MS = 5_000;
+const LEASE_MS = 10_000;
 /** Time for which handlers may keep the event loop, before outcomes and pings get their turn. */
 const TURN_MS = 100;
 const MAX_REPORT_MS = 1_000;
@@ -72,7 +73,9 @@ export class Worker implements TaskListener {
       this.#isOpening = false;
       this.#fail(error);
     });
+    const pauses = this.#watchPauses();
     while (!this.#stopping || this.#running.size > 0) await this.#changed.wait(Infinity);
+    clearInterval(pauses);
     for (const end = performance.now() + OPEN_MS; this.#isOpening && performance.now() < end;)
       await this.#changed.wait(Math.max(0, end - performance.now()));
     await this.#settler.finish();
@@ -80,6 +83,17 @@ export class Worker implements TaskListener {
     await reading;
     forget();
     if (this.#failure) throw this.#failure.thrown;
+  }
+
+  #watchPauses(): NodeJS.Timeout {
+    let last = performance.now();
+    return setInterval(() => {
+      const pauseMs = performance.now() - last;
+      last += pauseMs;
+      if (pauseMs < LEASE_MS) return;
+      const what = `the event loop stood still for ${Math.round(pauseMs / 1000)} s`;
+      this.connection.log.warn(`queue ${this.queue}: ${what}, so tasks may be lost and run twice`);
+    }, 1_000);
   }
 
   receive(response: WorkResponse): void {

@@ -396,7 +396,7 @@ public final class TaskQueue {
         }
         if (workers.allHang()) {
             return Optional.of(
-                    "all workers are busy with tasks that they have lost, such as after the timeout: restart them");
+                    "all workers are busy with tasks that they have lost, such as after the timeout: restart them, with SIGKILL if they hang");
         }
         if (hasWorkers() && table.readySuspectCount() > 1) {
             return Optional.of(
@@ -411,7 +411,7 @@ public final class TaskQueue {
                         () ->
                                 workers.isCrowded()
                                         ? Optional.of(
-                                                "half of the workers' places are busy with tasks that they have lost, such as after the timeout: restart them")
+                                                "half of the workers' places are busy with tasks that they have lost, such as after the timeout: restart them, with SIGKILL if they hang")
                                         : Optional.empty());
     }
 

@@ -81,6 +81,13 @@ final class ResetCommand implements Callable<Integer> {
             table.writeTo(streams.out());
         }
         warning.ifPresent(text -> streams.err().println(text));
+        if (to instanceof StartFrom.AtTimestamp at
+                && at.timestampMs() > System.currentTimeMillis()) {
+            streams.err().warn("--to is in the future, so the reset drops all tasks before then");
+        }
+        if (Reply.values(results).stream().anyMatch(each -> each.offset() < each.previousOffset())) {
+            streams.err().warn("records from the new offsets on run again, even if they are done");
+        }
         if (dryRun) {
             streams.err().println("dry run: nothing was changed");
         }
