@@ -6819,6 +6819,7 @@ type RestoreTopicResponse struct {
 	Losses            []string               `protobuf:"bytes,5,rep,name=losses,proto3" json:"losses,omitempty"`
 	LostOffsets       int64                  `protobuf:"varint,6,opt,name=lost_offsets,json=lostOffsets,proto3" json:"lost_offsets,omitempty"`
 	SkippedOffsets    int64                  `protobuf:"varint,7,opt,name=skipped_offsets,json=skippedOffsets,proto3" json:"skipped_offsets,omitempty"`
+	Warnings          []string               `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -6900,6 +6901,13 @@ func (x *RestoreTopicResponse) GetSkippedOffsets() int64 {
 		return x.SkippedOffsets
 	}
 	return 0
+}
+
+func (x *RestoreTopicResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 var File_taffrail_v1_admin_service_proto protoreflect.FileDescriptor
@@ -7432,7 +7440,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"acceptLoss\x1a:\n" +
 	"\fConfigsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x9e\x02\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xba\x02\n" +
 	"\x14RestoreTopicResponse\x123\n" +
 	"\x05topic\x18\x01 \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\x05topic\x12$\n" +
 	"\x0esource_tier_id\x18\x02 \x01(\tR\fsourceTierId\x12-\n" +
@@ -7440,7 +7448,8 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\aexisted\x18\x04 \x01(\bR\aexisted\x12\x16\n" +
 	"\x06losses\x18\x05 \x03(\tR\x06losses\x12!\n" +
 	"\flost_offsets\x18\x06 \x01(\x03R\vlostOffsets\x12'\n" +
-	"\x0fskipped_offsets\x18\a \x01(\x03R\x0eskippedOffsets*|\n" +
+	"\x0fskipped_offsets\x18\a \x01(\x03R\x0eskippedOffsets\x12\x1a\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings*|\n" +
 	"\fConfigSource\x12\x1d\n" +
 	"\x19CONFIG_SOURCE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CONFIG_SOURCE_TOPIC\x10\x01\x12\x19\n" +

@@ -398,6 +398,8 @@ type SettleRequest struct {
 	Reject        []*TaskRejection       `protobuf:"bytes,4,rep,name=reject,proto3" json:"reject,omitempty"`
 	Release       []string               `protobuf:"bytes,5,rep,name=release,proto3" json:"release,omitempty"`
 	Stop          string                 `protobuf:"bytes,6,opt,name=stop,proto3" json:"stop,omitempty"`
+	Running       []string               `protobuf:"bytes,7,rep,name=running,proto3" json:"running,omitempty"`
+	Resume        string                 `protobuf:"bytes,8,opt,name=resume,proto3" json:"resume,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -470,6 +472,20 @@ func (x *SettleRequest) GetRelease() []string {
 func (x *SettleRequest) GetStop() string {
 	if x != nil {
 		return x.Stop
+	}
+	return ""
+}
+
+func (x *SettleRequest) GetRunning() []string {
+	if x != nil {
+		return x.Running
+	}
+	return nil
+}
+
+func (x *SettleRequest) GetResume() string {
+	if x != nil {
+		return x.Resume
 	}
 	return ""
 }
@@ -1679,14 +1695,16 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x03 \x01(\x05R\tpartition\x123\n" +
 	"\x06record\x18\x04 \x01(\v2\x1b.taffrail.v1.ConsumedRecordR\x06record\x12\x18\n" +
-	"\aattempt\x18\x05 \x01(\x05R\aattempt\"\xc9\x01\n" +
+	"\aattempt\x18\x05 \x01(\x05R\aattempt\"\xfb\x01\n" +
 	"\rSettleRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x12\n" +
 	"\x04done\x18\x02 \x03(\tR\x04done\x12,\n" +
 	"\x05retry\x18\x03 \x03(\v2\x16.taffrail.v1.TaskRetryR\x05retry\x122\n" +
 	"\x06reject\x18\x04 \x03(\v2\x1a.taffrail.v1.TaskRejectionR\x06reject\x12\x18\n" +
 	"\arelease\x18\x05 \x03(\tR\arelease\x12\x12\n" +
-	"\x04stop\x18\x06 \x01(\tR\x04stop\"\x81\x01\n" +
+	"\x04stop\x18\x06 \x01(\tR\x04stop\x12\x18\n" +
+	"\arunning\x18\a \x03(\tR\arunning\x12\x16\n" +
+	"\x06resume\x18\b \x01(\tR\x06resume\"\x81\x01\n" +
 	"\tTaskRetry\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05error\x18\x02 \x01(\tR\x05error\x12\x1e\n" +

@@ -1232,7 +1232,7 @@ class RestoreTopicRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., tier_id: _Optional[str] = ..., take_over: bool = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., validate_only: bool = ..., accept_loss: bool = ...) -> None: ...
 
 class RestoreTopicResponse(_message.Message):
-    __slots__ = ("topic", "source_tier_id", "missing_partitions", "existed", "losses", "lost_offsets", "skipped_offsets")
+    __slots__ = ("topic", "source_tier_id", "missing_partitions", "existed", "losses", "lost_offsets", "skipped_offsets", "warnings")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     SOURCE_TIER_ID_FIELD_NUMBER: _ClassVar[int]
     MISSING_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
@@ -1240,6 +1240,7 @@ class RestoreTopicResponse(_message.Message):
     LOSSES_FIELD_NUMBER: _ClassVar[int]
     LOST_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     topic: TopicDescription
     source_tier_id: str
     missing_partitions: _containers.RepeatedScalarFieldContainer[int]
@@ -1247,4 +1248,5 @@ class RestoreTopicResponse(_message.Message):
     losses: _containers.RepeatedScalarFieldContainer[str]
     lost_offsets: int
     skipped_offsets: int
-    def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ..., losses: _Optional[_Iterable[str]] = ..., lost_offsets: _Optional[int] = ..., skipped_offsets: _Optional[int] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ..., losses: _Optional[_Iterable[str]] = ..., lost_offsets: _Optional[int] = ..., skipped_offsets: _Optional[int] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...

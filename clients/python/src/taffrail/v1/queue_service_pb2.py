@@ -25,7 +25,7 @@ _sym_db = _symbol_database.Default()
 from taffrail.v1 import log_service_pb2 as taffrail_dot_v1_dot_log__service__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1ftaffrail/v1/queue_service.proto\x12\x0btaffrail.v1\x1a\x1dtaffrail/v1/log_service.proto\"\x9b\x02\n\rQueueSettings\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1d\n\ndead_topic\x18\x02 \x01(\tR\tdeadTopic\x12\x18\n\x07ordered\x18\x03 \x01(\x08R\x07ordered\x12!\n\x0cmax_attempts\x18\x04 \x01(\x05R\x0bmaxAttempts\x12\x1d\n\nbackoff_ms\x18\x05 \x01(\x03R\tbackoffMs\x12$\n\x0emax_backoff_ms\x18\x06 \x01(\x03R\x0cmaxBackoffMs\x12\x1d\n\ntimeout_ms\x18\x07 \x01(\x03R\ttimeoutMs\x12\x19\n\x08\x64\x65lay_ms\x18\x08 \x01(\x03R\x07\x64\x65layMs\x12\x19\n\x08max_open\x18\t \x01(\x05R\x07maxOpen\"\x84\x01\n\x0bWorkRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1b\n\tmax_tasks\x18\x02 \x01(\x05R\x08maxTasks\x12*\n\x11max_message_bytes\x18\x03 \x01(\x05R\x0fmaxMessageBytes\x12\x16\n\x06resume\x18\x04 \x01(\tR\x06resume\"{\n\x0cWorkResponse\x12\'\n\x05tasks\x18\x01 \x03(\x0b\x32\x11.taffrail.v1.TaskR\x05tasks\x12\x12\n\x04lost\x18\x02 \x03(\tR\x04lost\x12\x16\n\x06resume\x18\x03 \x01(\tR\x06resume\x12\x16\n\x06\x65nding\x18\x04 \x01(\x08R\x06\x65nding\"\x99\x01\n\x04Task\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x33\n\x06record\x18\x04 \x01(\x0b\x32\x1b.taffrail.v1.ConsumedRecordR\x06record\x12\x18\n\x07\x61ttempt\x18\x05 \x01(\x05R\x07\x61ttempt\"\xc9\x01\n\rSettleRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x12\n\x04\x64one\x18\x02 \x03(\tR\x04\x64one\x12,\n\x05retry\x18\x03 \x03(\x0b\x32\x16.taffrail.v1.TaskRetryR\x05retry\x12\x32\n\x06reject\x18\x04 \x03(\x0b\x32\x1a.taffrail.v1.TaskRejectionR\x06reject\x12\x18\n\x07release\x18\x05 \x03(\tR\x07release\x12\x12\n\x04stop\x18\x06 \x01(\tR\x04stop\"\x81\x01\n\tTaskRetry\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x65rror\x18\x02 \x01(\tR\x05\x65rror\x12\x1e\n\x08\x64\x65lay_ms\x18\x03 \x01(\x03H\x00R\x07\x64\x65layMs\x88\x01\x01\x12!\n\x0ckeep_attempt\x18\x04 \x01(\x08R\x0bkeepAttemptB\x0b\n\t_delay_ms\"5\n\rTaskRejection\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x65rror\x18\x02 \x01(\tR\x05\x65rror\"G\n\x0eSettleResponse\x12\x35\n\x07refused\x18\x01 \x03(\x0b\x32\x1b.taffrail.v1.RefusedOutcomeR\x07refused\"6\n\x0eRefusedOutcome\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x63\x61use\x18\x02 \x01(\tR\x05\x63\x61use\"\xe0\x01\n\x0fPutQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12\x30\n\x05start\x18\x03 \x01(\x0b\x32\x1a.taffrail.v1.StartPositionR\x05start\x12(\n\x04mode\x18\x04 \x01(\x0e\x32\x14.taffrail.v1.PutModeR\x04mode\x12#\n\rvalidate_only\x18\x05 \x01(\x08R\x0cvalidateOnly\"\xc3\x01\n\x10PutQueueResponse\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12\x36\n\x08previous\x18\x03 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08previous\x12\x1d\n\x07warning\x18\x04 \x01(\tH\x00R\x07warning\x88\x01\x01\x42\n\n\x08_warning\"O\n\x11ListQueuesRequest\x12\x1b\n\tpage_size\x18\x01 \x01(\x05R\x08pageSize\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\"s\n\x12ListQueuesResponse\x12\x35\n\x06queues\x18\x01 \x03(\x0b\x32\x1d.taffrail.v1.QueueDescriptionR\x06queues\x12&\n\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa9\x05\n\x10QueueDescription\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12!\n\x0cworker_count\x18\x03 \x01(\x05R\x0bworkerCount\x12&\n\x0cunread_count\x18\x04 \x01(\x03H\x00R\x0bunreadCount\x88\x01\x01\x12#\n\rwaiting_count\x18\x05 \x01(\x05R\x0cwaitingCount\x12#\n\rdelayed_count\x18\x06 \x01(\x05R\x0c\x64\x65layedCount\x12\x1d\n\nheld_count\x18\x07 \x01(\x05R\theldCount\x12\x1f\n\x0b\x64ying_count\x18\x08 \x01(\x05R\ndyingCount\x12/\n\x11\x64\x65\x61\x64_letter_count\x18\t \x01(\x03H\x01R\x0f\x64\x65\x61\x64LetterCount\x88\x01\x01\x12\x1d\n\ndead_total\x18\n \x01(\x03R\tdeadTotal\x12#\n\rexpired_total\x18\x0b \x01(\x03R\x0c\x65xpiredTotal\x12\'\n\roldest_age_ms\x18\x0c \x01(\x03H\x02R\x0boldestAgeMs\x88\x01\x01\x12\x18\n\x07problem\x18\r \x01(\tR\x07problem\x12;\n\x1a\x64\x65\x61\x64_letters_expired_total\x18\x0e \x01(\x03R\x17\x64\x65\x61\x64LettersExpiredTotal\x12.\n\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01\x42\x0f\n\r_unread_countB\x14\n\x12_dead_letter_countB\x10\n\x0e_oldest_age_msB\x14\n\x12_oldest_due_age_ms\",\n\x14\x44\x65scribeQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\"\x89\x01\n\x15\x44\x65scribeQueueResponse\x12\x33\n\x05queue\x18\x01 \x01(\x0b\x32\x1d.taffrail.v1.QueueDescriptionR\x05queue\x12;\n\npartitions\x18\x02 \x03(\x0b\x32\x1b.taffrail.v1.QueuePartitionR\npartitions\"\xa3\x02\n\x0eQueuePartition\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x02 \x01(\x05R\tpartition\x12+\n\x11unfinished_offset\x18\x03 \x01(\x03R\x10unfinishedOffset\x12\x1f\n\x0bnext_offset\x18\x04 \x01(\x03R\nnextOffset\x12\"\n\nend_offset\x18\x05 \x01(\x03H\x00R\tendOffset\x88\x01\x01\x12\x1d\n\nopen_count\x18\x06 \x01(\x05R\topenCount\x12*\n\x0eredrive_offset\x18\x07 \x01(\x03H\x01R\rredriveOffset\x88\x01\x01\x42\r\n\x0b_end_offsetB\x11\n\x0f_redrive_offset\"K\n\x0eRedriveRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n\rvalidate_only\x18\x02 \x01(\x08R\x0cvalidateOnly\"=\n\x0fRedriveResponse\x12*\n\x11\x64\x65\x61\x64_letter_count\x18\x01 \x01(\x03R\x0f\x64\x65\x61\x64LetterCount\"z\n\x11ResetQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12*\n\x02to\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.StartPositionR\x02to\x12#\n\rvalidate_only\x18\x03 \x01(\x08R\x0cvalidateOnly\"M\n\x12ResetQueueResponse\x12\x37\n\npartitions\x18\x01 \x03(\x0b\x32\x17.taffrail.v1.QueueResetR\npartitions\"\xcc\x01\n\nQueueReset\x12\x1c\n\tpartition\x18\x01 \x01(\x05R\tpartition\x12\'\n\x0fprevious_offset\x18\x02 \x01(\x03R\x0epreviousOffset\x12\x16\n\x06offset\x18\x03 \x01(\x03R\x06offset\x12#\n\rdropped_count\x18\x04 \x01(\x05R\x0c\x64roppedCount\x12(\n\rskipped_count\x18\x05 \x01(\x03H\x00R\x0cskippedCount\x88\x01\x01\x42\x10\n\x0e_skipped_count\"O\n\x12\x44\x65leteQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n\rvalidate_only\x18\x02 \x01(\x08R\x0cvalidateOnly\"\x15\n\x13\x44\x65leteQueueResponse*L\n\x07PutMode\x12\x18\n\x14PUT_MODE_UNSPECIFIED\x10\x00\x12\x13\n\x0fPUT_MODE_CREATE\x10\x01\x12\x12\n\x0ePUT_MODE_ALTER\x10\x02\x32\xe7\x04\n\x0cQueueService\x12=\n\x04Work\x12\x18.taffrail.v1.WorkRequest\x1a\x19.taffrail.v1.WorkResponse0\x01\x12\x41\n\x06Settle\x12\x1a.taffrail.v1.SettleRequest\x1a\x1b.taffrail.v1.SettleResponse\x12G\n\x08PutQueue\x12\x1c.taffrail.v1.PutQueueRequest\x1a\x1d.taffrail.v1.PutQueueResponse\x12M\n\nListQueues\x12\x1e.taffrail.v1.ListQueuesRequest\x1a\x1f.taffrail.v1.ListQueuesResponse\x12V\n\rDescribeQueue\x12!.taffrail.v1.DescribeQueueRequest\x1a\".taffrail.v1.DescribeQueueResponse\x12\x44\n\x07Redrive\x12\x1b.taffrail.v1.RedriveRequest\x1a\x1c.taffrail.v1.RedriveResponse\x12M\n\nResetQueue\x12\x1e.taffrail.v1.ResetQueueRequest\x1a\x1f.taffrail.v1.ResetQueueResponse\x12P\n\x0b\x44\x65leteQueue\x12\x1f.taffrail.v1.DeleteQueueRequest\x1a .taffrail.v1.DeleteQueueResponseB_\n\x12io.taffrail.api.v1B\x11QueueServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1ftaffrail/v1/queue_service.proto\x12\x0btaffrail.v1\x1a\x1dtaffrail/v1/log_service.proto\"\x9b\x02\n\rQueueSettings\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1d\n\ndead_topic\x18\x02 \x01(\tR\tdeadTopic\x12\x18\n\x07ordered\x18\x03 \x01(\x08R\x07ordered\x12!\n\x0cmax_attempts\x18\x04 \x01(\x05R\x0bmaxAttempts\x12\x1d\n\nbackoff_ms\x18\x05 \x01(\x03R\tbackoffMs\x12$\n\x0emax_backoff_ms\x18\x06 \x01(\x03R\x0cmaxBackoffMs\x12\x1d\n\ntimeout_ms\x18\x07 \x01(\x03R\ttimeoutMs\x12\x19\n\x08\x64\x65lay_ms\x18\x08 \x01(\x03R\x07\x64\x65layMs\x12\x19\n\x08max_open\x18\t \x01(\x05R\x07maxOpen\"\x84\x01\n\x0bWorkRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1b\n\tmax_tasks\x18\x02 \x01(\x05R\x08maxTasks\x12*\n\x11max_message_bytes\x18\x03 \x01(\x05R\x0fmaxMessageBytes\x12\x16\n\x06resume\x18\x04 \x01(\tR\x06resume\"{\n\x0cWorkResponse\x12\'\n\x05tasks\x18\x01 \x03(\x0b\x32\x11.taffrail.v1.TaskR\x05tasks\x12\x12\n\x04lost\x18\x02 \x03(\tR\x04lost\x12\x16\n\x06resume\x18\x03 \x01(\tR\x06resume\x12\x16\n\x06\x65nding\x18\x04 \x01(\x08R\x06\x65nding\"\x99\x01\n\x04Task\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05topic\x18\x02 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x03 \x01(\x05R\tpartition\x12\x33\n\x06record\x18\x04 \x01(\x0b\x32\x1b.taffrail.v1.ConsumedRecordR\x06record\x12\x18\n\x07\x61ttempt\x18\x05 \x01(\x05R\x07\x61ttempt\"\xfb\x01\n\rSettleRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x12\n\x04\x64one\x18\x02 \x03(\tR\x04\x64one\x12,\n\x05retry\x18\x03 \x03(\x0b\x32\x16.taffrail.v1.TaskRetryR\x05retry\x12\x32\n\x06reject\x18\x04 \x03(\x0b\x32\x1a.taffrail.v1.TaskRejectionR\x06reject\x12\x18\n\x07release\x18\x05 \x03(\tR\x07release\x12\x12\n\x04stop\x18\x06 \x01(\tR\x04stop\x12\x18\n\x07running\x18\x07 \x03(\tR\x07running\x12\x16\n\x06resume\x18\x08 \x01(\tR\x06resume\"\x81\x01\n\tTaskRetry\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x65rror\x18\x02 \x01(\tR\x05\x65rror\x12\x1e\n\x08\x64\x65lay_ms\x18\x03 \x01(\x03H\x00R\x07\x64\x65layMs\x88\x01\x01\x12!\n\x0ckeep_attempt\x18\x04 \x01(\x08R\x0bkeepAttemptB\x0b\n\t_delay_ms\"5\n\rTaskRejection\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x65rror\x18\x02 \x01(\tR\x05\x65rror\"G\n\x0eSettleResponse\x12\x35\n\x07refused\x18\x01 \x03(\x0b\x32\x1b.taffrail.v1.RefusedOutcomeR\x07refused\"6\n\x0eRefusedOutcome\x12\x0e\n\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n\x05\x63\x61use\x18\x02 \x01(\tR\x05\x63\x61use\"\xe0\x01\n\x0fPutQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12\x30\n\x05start\x18\x03 \x01(\x0b\x32\x1a.taffrail.v1.StartPositionR\x05start\x12(\n\x04mode\x18\x04 \x01(\x0e\x32\x14.taffrail.v1.PutModeR\x04mode\x12#\n\rvalidate_only\x18\x05 \x01(\x08R\x0cvalidateOnly\"\xc3\x01\n\x10PutQueueResponse\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12\x36\n\x08previous\x18\x03 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08previous\x12\x1d\n\x07warning\x18\x04 \x01(\tH\x00R\x07warning\x88\x01\x01\x42\n\n\x08_warning\"O\n\x11ListQueuesRequest\x12\x1b\n\tpage_size\x18\x01 \x01(\x05R\x08pageSize\x12\x1d\n\npage_token\x18\x02 \x01(\tR\tpageToken\"s\n\x12ListQueuesResponse\x12\x35\n\x06queues\x18\x01 \x03(\x0b\x32\x1d.taffrail.v1.QueueDescriptionR\x06queues\x12&\n\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa9\x05\n\x10QueueDescription\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12\x36\n\x08settings\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.QueueSettingsR\x08settings\x12!\n\x0cworker_count\x18\x03 \x01(\x05R\x0bworkerCount\x12&\n\x0cunread_count\x18\x04 \x01(\x03H\x00R\x0bunreadCount\x88\x01\x01\x12#\n\rwaiting_count\x18\x05 \x01(\x05R\x0cwaitingCount\x12#\n\rdelayed_count\x18\x06 \x01(\x05R\x0c\x64\x65layedCount\x12\x1d\n\nheld_count\x18\x07 \x01(\x05R\theldCount\x12\x1f\n\x0b\x64ying_count\x18\x08 \x01(\x05R\ndyingCount\x12/\n\x11\x64\x65\x61\x64_letter_count\x18\t \x01(\x03H\x01R\x0f\x64\x65\x61\x64LetterCount\x88\x01\x01\x12\x1d\n\ndead_total\x18\n \x01(\x03R\tdeadTotal\x12#\n\rexpired_total\x18\x0b \x01(\x03R\x0c\x65xpiredTotal\x12\'\n\roldest_age_ms\x18\x0c \x01(\x03H\x02R\x0boldestAgeMs\x88\x01\x01\x12\x18\n\x07problem\x18\r \x01(\tR\x07problem\x12;\n\x1a\x64\x65\x61\x64_letters_expired_total\x18\x0e \x01(\x03R\x17\x64\x65\x61\x64LettersExpiredTotal\x12.\n\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01\x42\x0f\n\r_unread_countB\x14\n\x12_dead_letter_countB\x10\n\x0e_oldest_age_msB\x14\n\x12_oldest_due_age_ms\",\n\x14\x44\x65scribeQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\"\x89\x01\n\x15\x44\x65scribeQueueResponse\x12\x33\n\x05queue\x18\x01 \x01(\x0b\x32\x1d.taffrail.v1.QueueDescriptionR\x05queue\x12;\n\npartitions\x18\x02 \x03(\x0b\x32\x1b.taffrail.v1.QueuePartitionR\npartitions\"\xa3\x02\n\x0eQueuePartition\x12\x14\n\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n\tpartition\x18\x02 \x01(\x05R\tpartition\x12+\n\x11unfinished_offset\x18\x03 \x01(\x03R\x10unfinishedOffset\x12\x1f\n\x0bnext_offset\x18\x04 \x01(\x03R\nnextOffset\x12\"\n\nend_offset\x18\x05 \x01(\x03H\x00R\tendOffset\x88\x01\x01\x12\x1d\n\nopen_count\x18\x06 \x01(\x05R\topenCount\x12*\n\x0eredrive_offset\x18\x07 \x01(\x03H\x01R\rredriveOffset\x88\x01\x01\x42\r\n\x0b_end_offsetB\x11\n\x0f_redrive_offset\"K\n\x0eRedriveRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n\rvalidate_only\x18\x02 \x01(\x08R\x0cvalidateOnly\"=\n\x0fRedriveResponse\x12*\n\x11\x64\x65\x61\x64_letter_count\x18\x01 \x01(\x03R\x0f\x64\x65\x61\x64LetterCount\"z\n\x11ResetQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12*\n\x02to\x18\x02 \x01(\x0b\x32\x1a.taffrail.v1.StartPositionR\x02to\x12#\n\rvalidate_only\x18\x03 \x01(\x08R\x0cvalidateOnly\"M\n\x12ResetQueueResponse\x12\x37\n\npartitions\x18\x01 \x03(\x0b\x32\x17.taffrail.v1.QueueResetR\npartitions\"\xcc\x01\n\nQueueReset\x12\x1c\n\tpartition\x18\x01 \x01(\x05R\tpartition\x12\'\n\x0fprevious_offset\x18\x02 \x01(\x03R\x0epreviousOffset\x12\x16\n\x06offset\x18\x03 \x01(\x03R\x06offset\x12#\n\rdropped_count\x18\x04 \x01(\x05R\x0c\x64roppedCount\x12(\n\rskipped_count\x18\x05 \x01(\x03H\x00R\x0cskippedCount\x88\x01\x01\x42\x10\n\x0e_skipped_count\"O\n\x12\x44\x65leteQueueRequest\x12\x14\n\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n\rvalidate_only\x18\x02 \x01(\x08R\x0cvalidateOnly\"\x15\n\x13\x44\x65leteQueueResponse*L\n\x07PutMode\x12\x18\n\x14PUT_MODE_UNSPECIFIED\x10\x00\x12\x13\n\x0fPUT_MODE_CREATE\x10\x01\x12\x12\n\x0ePUT_MODE_ALTER\x10\x02\x32\xe7\x04\n\x0cQueueService\x12=\n\x04Work\x12\x18.taffrail.v1.WorkRequest\x1a\x19.taffrail.v1.WorkResponse0\x01\x12\x41\n\x06Settle\x12\x1a.taffrail.v1.SettleRequest\x1a\x1b.taffrail.v1.SettleResponse\x12G\n\x08PutQueue\x12\x1c.taffrail.v1.PutQueueRequest\x1a\x1d.taffrail.v1.PutQueueResponse\x12M\n\nListQueues\x12\x1e.taffrail.v1.ListQueuesRequest\x1a\x1f.taffrail.v1.ListQueuesResponse\x12V\n\rDescribeQueue\x12!.taffrail.v1.DescribeQueueRequest\x1a\".taffrail.v1.DescribeQueueResponse\x12\x44\n\x07Redrive\x12\x1b.taffrail.v1.RedriveRequest\x1a\x1c.taffrail.v1.RedriveResponse\x12M\n\nResetQueue\x12\x1e.taffrail.v1.ResetQueueRequest\x1a\x1f.taffrail.v1.ResetQueueResponse\x12P\n\x0b\x44\x65leteQueue\x12\x1f.taffrail.v1.DeleteQueueRequest\x1a .taffrail.v1.DeleteQueueResponseB_\n\x12io.taffrail.api.v1B\x11QueueServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\x0bTaffrail.V1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -33,8 +33,8 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'taffrail.v1.queue_service_p
 if not _descriptor._USE_C_DESCRIPTORS:
   _globals['DESCRIPTOR']._loaded_options = None
   _globals['DESCRIPTOR']._serialized_options = b'\n\022io.taffrail.api.v1B\021QueueServiceProtoP\001Z&taffrail.io/api/taffrail/v1;taffrailv1\252\002\013Taffrail.V1'
-  _globals['_PUTMODE']._serialized_start=3742
-  _globals['_PUTMODE']._serialized_end=3818
+  _globals['_PUTMODE']._serialized_start=3792
+  _globals['_PUTMODE']._serialized_end=3868
   _globals['_QUEUESETTINGS']._serialized_start=80
   _globals['_QUEUESETTINGS']._serialized_end=363
   _globals['_WORKREQUEST']._serialized_start=366
@@ -44,45 +44,45 @@ if not _descriptor._USE_C_DESCRIPTORS:
   _globals['_TASK']._serialized_start=626
   _globals['_TASK']._serialized_end=779
   _globals['_SETTLEREQUEST']._serialized_start=782
-  _globals['_SETTLEREQUEST']._serialized_end=983
-  _globals['_TASKRETRY']._serialized_start=986
-  _globals['_TASKRETRY']._serialized_end=1115
-  _globals['_TASKREJECTION']._serialized_start=1117
-  _globals['_TASKREJECTION']._serialized_end=1170
-  _globals['_SETTLERESPONSE']._serialized_start=1172
-  _globals['_SETTLERESPONSE']._serialized_end=1243
-  _globals['_REFUSEDOUTCOME']._serialized_start=1245
-  _globals['_REFUSEDOUTCOME']._serialized_end=1299
-  _globals['_PUTQUEUEREQUEST']._serialized_start=1302
-  _globals['_PUTQUEUEREQUEST']._serialized_end=1526
-  _globals['_PUTQUEUERESPONSE']._serialized_start=1529
-  _globals['_PUTQUEUERESPONSE']._serialized_end=1724
-  _globals['_LISTQUEUESREQUEST']._serialized_start=1726
-  _globals['_LISTQUEUESREQUEST']._serialized_end=1805
-  _globals['_LISTQUEUESRESPONSE']._serialized_start=1807
-  _globals['_LISTQUEUESRESPONSE']._serialized_end=1922
-  _globals['_QUEUEDESCRIPTION']._serialized_start=1925
-  _globals['_QUEUEDESCRIPTION']._serialized_end=2606
-  _globals['_DESCRIBEQUEUEREQUEST']._serialized_start=2608
-  _globals['_DESCRIBEQUEUEREQUEST']._serialized_end=2652
-  _globals['_DESCRIBEQUEUERESPONSE']._serialized_start=2655
-  _globals['_DESCRIBEQUEUERESPONSE']._serialized_end=2792
-  _globals['_QUEUEPARTITION']._serialized_start=2795
-  _globals['_QUEUEPARTITION']._serialized_end=3086
-  _globals['_REDRIVEREQUEST']._serialized_start=3088
-  _globals['_REDRIVEREQUEST']._serialized_end=3163
-  _globals['_REDRIVERESPONSE']._serialized_start=3165
-  _globals['_REDRIVERESPONSE']._serialized_end=3226
-  _globals['_RESETQUEUEREQUEST']._serialized_start=3228
-  _globals['_RESETQUEUEREQUEST']._serialized_end=3350
-  _globals['_RESETQUEUERESPONSE']._serialized_start=3352
-  _globals['_RESETQUEUERESPONSE']._serialized_end=3429
-  _globals['_QUEUERESET']._serialized_start=3432
-  _globals['_QUEUERESET']._serialized_end=3636
-  _globals['_DELETEQUEUEREQUEST']._serialized_start=3638
-  _globals['_DELETEQUEUEREQUEST']._serialized_end=3717
-  _globals['_DELETEQUEUERESPONSE']._serialized_start=3719
-  _globals['_DELETEQUEUERESPONSE']._serialized_end=3740
-  _globals['_QUEUESERVICE']._serialized_start=3821
-  _globals['_QUEUESERVICE']._serialized_end=4436
+  _globals['_SETTLEREQUEST']._serialized_end=1033
+  _globals['_TASKRETRY']._serialized_start=1036
+  _globals['_TASKRETRY']._serialized_end=1165
+  _globals['_TASKREJECTION']._serialized_start=1167
+  _globals['_TASKREJECTION']._serialized_end=1220
+  _globals['_SETTLERESPONSE']._serialized_start=1222
+  _globals['_SETTLERESPONSE']._serialized_end=1293
+  _globals['_REFUSEDOUTCOME']._serialized_start=1295
+  _globals['_REFUSEDOUTCOME']._serialized_end=1349
+  _globals['_PUTQUEUEREQUEST']._serialized_start=1352
+  _globals['_PUTQUEUEREQUEST']._serialized_end=1576
+  _globals['_PUTQUEUERESPONSE']._serialized_start=1579
+  _globals['_PUTQUEUERESPONSE']._serialized_end=1774
+  _globals['_LISTQUEUESREQUEST']._serialized_start=1776
+  _globals['_LISTQUEUESREQUEST']._serialized_end=1855
+  _globals['_LISTQUEUESRESPONSE']._serialized_start=1857
+  _globals['_LISTQUEUESRESPONSE']._serialized_end=1972
+  _globals['_QUEUEDESCRIPTION']._serialized_start=1975
+  _globals['_QUEUEDESCRIPTION']._serialized_end=2656
+  _globals['_DESCRIBEQUEUEREQUEST']._serialized_start=2658
+  _globals['_DESCRIBEQUEUEREQUEST']._serialized_end=2702
+  _globals['_DESCRIBEQUEUERESPONSE']._serialized_start=2705
+  _globals['_DESCRIBEQUEUERESPONSE']._serialized_end=2842
+  _globals['_QUEUEPARTITION']._serialized_start=2845
+  _globals['_QUEUEPARTITION']._serialized_end=3136
+  _globals['_REDRIVEREQUEST']._serialized_start=3138
+  _globals['_REDRIVEREQUEST']._serialized_end=3213
+  _globals['_REDRIVERESPONSE']._serialized_start=3215
+  _globals['_REDRIVERESPONSE']._serialized_end=3276
+  _globals['_RESETQUEUEREQUEST']._serialized_start=3278
+  _globals['_RESETQUEUEREQUEST']._serialized_end=3400
+  _globals['_RESETQUEUERESPONSE']._serialized_start=3402
+  _globals['_RESETQUEUERESPONSE']._serialized_end=3479
+  _globals['_QUEUERESET']._serialized_start=3482
+  _globals['_QUEUERESET']._serialized_end=3686
+  _globals['_DELETEQUEUEREQUEST']._serialized_start=3688
+  _globals['_DELETEQUEUEREQUEST']._serialized_end=3767
+  _globals['_DELETEQUEUERESPONSE']._serialized_start=3769
+  _globals['_DELETEQUEUERESPONSE']._serialized_end=3790
+  _globals['_QUEUESERVICE']._serialized_start=3871
+  _globals['_QUEUESERVICE']._serialized_end=4486
 # @@protoc_insertion_point(module_scope)

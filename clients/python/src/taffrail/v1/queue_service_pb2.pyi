@@ -78,20 +78,24 @@ class Task(_message.Message):
     def __init__(self, id: _Optional[str] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., record: _Optional[_Union[_log_service_pb2.ConsumedRecord, _Mapping]] = ..., attempt: _Optional[int] = ...) -> None: ...
 
 class SettleRequest(_message.Message):
-    __slots__ = ("queue", "done", "retry", "reject", "release", "stop")
+    __slots__ = ("queue", "done", "retry", "reject", "release", "stop", "running", "resume")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     DONE_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
     REJECT_FIELD_NUMBER: _ClassVar[int]
     RELEASE_FIELD_NUMBER: _ClassVar[int]
     STOP_FIELD_NUMBER: _ClassVar[int]
+    RUNNING_FIELD_NUMBER: _ClassVar[int]
+    RESUME_FIELD_NUMBER: _ClassVar[int]
     queue: str
     done: _containers.RepeatedScalarFieldContainer[str]
     retry: _containers.RepeatedCompositeFieldContainer[TaskRetry]
     reject: _containers.RepeatedCompositeFieldContainer[TaskRejection]
     release: _containers.RepeatedScalarFieldContainer[str]
     stop: str
-    def __init__(self, queue: _Optional[str] = ..., done: _Optional[_Iterable[str]] = ..., retry: _Optional[_Iterable[_Union[TaskRetry, _Mapping]]] = ..., reject: _Optional[_Iterable[_Union[TaskRejection, _Mapping]]] = ..., release: _Optional[_Iterable[str]] = ..., stop: _Optional[str] = ...) -> None: ...
+    running: _containers.RepeatedScalarFieldContainer[str]
+    resume: str
+    def __init__(self, queue: _Optional[str] = ..., done: _Optional[_Iterable[str]] = ..., retry: _Optional[_Iterable[_Union[TaskRetry, _Mapping]]] = ..., reject: _Optional[_Iterable[_Union[TaskRejection, _Mapping]]] = ..., release: _Optional[_Iterable[str]] = ..., stop: _Optional[str] = ..., running: _Optional[_Iterable[str]] = ..., resume: _Optional[str] = ...) -> None: ...
 
 class TaskRetry(_message.Message):
     __slots__ = ("id", "error", "delay_ms", "keep_attempt")

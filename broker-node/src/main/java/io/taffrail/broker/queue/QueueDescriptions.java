@@ -32,7 +32,11 @@ record QueueDescriptions(
                         .setDeadTotal(figures.entry().dead())
                         .setExpiredTotal(figures.entry().expired())
                         .setDeadLettersExpiredTotal(figures.entry().deadExpired())
-                        .setProblem(problem(settings).or(figures::obstacle).or(() -> earlyDeletion(figures)).orElse(""));
+                        .setProblem(
+                                problem(settings)
+                                        .or(figures::obstacle)
+                                        .or(() -> earlyDeletion(figures))
+                                        .orElse(""));
         List<QueueFigures.Partition> partitions =
                 figures.partitions().stream()
                         .filter(each -> image.topic(each.id().topicId()).isPresent())

@@ -21,7 +21,12 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Request of Settle with its ids decoded. Immutable. */
-record Settlement(List<Item> items, Optional<TaskIds.Resume> stop, List<TaskId> running, Optional<Holder> runner, Optional<String> principal) {
+record Settlement(
+        List<Item> items,
+        Optional<TaskIds.Resume> stop,
+        List<TaskId> running,
+        Optional<Holder> runner,
+        Optional<String> principal) {
     /** Outcome of one task, with the id as its worker has sent it. */
     record Item(String text, TaskId id, Outcome outcome) {}
 

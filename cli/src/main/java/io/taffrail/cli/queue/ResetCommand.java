@@ -85,7 +85,8 @@ final class ResetCommand implements Callable<Integer> {
                 && at.timestampMs() > System.currentTimeMillis()) {
             streams.err().warn("--to is in the future, so the reset drops all tasks before then");
         }
-        if (Reply.values(results).stream().anyMatch(each -> each.offset() < each.previousOffset())) {
+        if (Reply.values(results).stream()
+                .anyMatch(each -> each.offset() < each.previousOffset())) {
             streams.err().warn("records from the new offsets on run again, even if they are done");
         }
         if (dryRun) {
