@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Workers of queues in the Python adapter."""
 
+import asyncio
 import collections
 import os
 import threading
@@ -47,7 +48,11 @@ async def work(client, command):
         if kind == "close":
             await done(client.close())
         while kind == "hold" and not releases[name].is_set():
-            await sleep(0.01)
+            try:
+                await sleep(0.01)
+            except asyncio.CancelledError:
+                if value != "hold-deaf":
+                    raise
 
     handler = handle if IS_ASYNC else lambda task: at_once(handle(task))
     await done(client.work(command["topic"], handler, command["concurrency"], stop=stops[name]))

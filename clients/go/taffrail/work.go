@@ -241,16 +241,29 @@ func (w *worker) releaseLocked() {
 
 // stop lets no further task begin. It has no effect with nil.
 func (w *worker) stop(why error) {
+	if lost := w.beginStop(why); len(lost) > 0 {
+		w.client.logger.Warn("taffrail: the stop waits for the handlers of lost tasks; if they hang, use SIGKILL", "queue", w.queue, "tasks", lost)
+	}
+}
+
+// beginStop returns the lost tasks that still run, if this call stops the worker.
+func (w *worker) beginStop(why error) (lost []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if why == nil || w.err != nil {
-		return
+		return nil
 	}
 	if w.err = why; w.resume != "" {
 		w.settler.add(&pb.SettleRequest{Stop: w.resume})
 	}
 	w.releaseLocked()
 	w.ready.Broadcast()
+	for _, p := range w.places {
+		if p.isLost {
+			lost = append(lost, fmt.Sprintf("%s-%d@%d", p.task.GetTopic(), p.task.GetPartition(), p.task.GetRecord().GetOffset()))
+		}
+	}
+	return lost
 }
 
 func taskOf(task *pb.Task) *Task {

@@ -109,7 +109,7 @@ export class Settler {
           reject: all.flatMap((each) => each.reject),
           release: all.flatMap((each) => each.release),
           running: all.flatMap((each) => each.running),
-          resume: all.find((each) => each.resume)?.resume,
+          resume: all.findLast((each) => each.resume)?.resume,
           stop: all.find((each) => each.stop)?.stop,
         }),
       );

@@ -74,7 +74,9 @@ export class Worker implements TaskListener {
       this.#fail(error);
     });
     const pauses = this.#watchPauses();
-    while (!this.#stopping || this.#running.size > 0) await this.#changed.wait(Infinity);
+    while (!this.#stopping) await this.#changed.wait(Infinity);
+    this.#warnOfLostHandlers();
+    while (this.#running.size > 0) await this.#changed.wait(Infinity);
     clearInterval(pauses);
     for (const end = performance.now() + OPEN_MS; this.#isOpening && performance.now() < end;)
       await this.#changed.wait(Math.max(0, end - performance.now()));
@@ -83,6 +85,13 @@ export class Worker implements TaskListener {
     await reading;
     forget();
     if (this.#failure) throw this.#failure.thrown;
+  }
+
+  #warnOfLostHandlers(): void {
+    const lost = [...this.#running].filter(([, loss]) => loss.signal.aborted).map(([task]) => placeOf(task));
+    if (lost.length === 0) return;
+    const what = `the stop waits for the handlers of lost tasks: ${lost.join(", ")}`;
+    this.connection.log.warn(`queue ${this.queue}: ${what}. If they hang, use SIGKILL`);
   }
 
   #watchPauses(): NodeJS.Timeout {

@@ -38,6 +38,9 @@ class Places:
     def ids(self) -> list[str]:
         return [each.id for each in self._running]
 
+    def lost_names(self) -> list[str]:
+        return [each.name for each in self._running if each.is_lost]
+
     def lose(self, response: wire.WorkResponse) -> list[Place]:
         """Returns the newly lost tasks: those that are named, or whose record comes again."""
         named, again = set(response.lost), set(map(_name_of, response.tasks))

@@ -225,10 +225,25 @@ class Worker:
             self._fail(error)
 
     def _watch(self) -> None:
+        has_warned = False
         while not self.ended.done():
             self._heed_flag()
             self._stream.tick()
+            if self._stopping and not has_warned:
+                has_warned = self._warn_of_lost_handlers()
             time.sleep(TICK_SECONDS)
+
+    def _warn_of_lost_handlers(self) -> bool:
+        with self._lock:
+            lost = self._places.lost_names()
+        if lost:
+            LOG.warning(
+                "queue %s: the stop waits for the handlers of lost tasks: %s. "
+                "If they hang, use SIGKILL",
+                self._queue,
+                ", ".join(lost),
+            )
+        return bool(lost)
 
     def _receive(self, response: wire.WorkResponse) -> None:
         with self._lock:

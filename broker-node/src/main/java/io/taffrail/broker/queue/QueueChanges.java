@@ -124,8 +124,13 @@ final class QueueChanges {
                             "a consumer group has the name %s: delete it, or choose another name"
                                     .formatted(name)));
         }
+        long ignored = present.isPresent() ? 0 : ignoredOffsets(queues, name, put);
+        if (ignored > 0) {
+            response.setWarning(
+                    "topic %s has up to %d earlier records, which are no dead letters of the new queue %s: to redrive them, write them to that topic again"
+                            .formatted(wanted.deadTopic(), ignored, name));
+        }
         if (!request.getValidateOnly()) {
-            long ignored = present.isPresent() ? 0 : ignoredOffsets(queues, name, put);
             require(
                     queues.put(
                             name,
@@ -134,9 +139,6 @@ final class QueueChanges {
                             toModel(put.getDeadEnds()),
                             now));
             if (ignored > 0) {
-                response.setWarning(
-                        "topic %s has up to %d earlier records, which are no dead letters of the new queue %s: to redrive them, write them to that topic again"
-                                .formatted(wanted.deadTopic(), ignored, name));
                 LOG.warn("{}", response.getWarning());
             }
         }

@@ -36,6 +36,7 @@ record QueueDescriptions(
                                 problem(settings)
                                         .or(figures::obstacle)
                                         .or(() -> earlyDeletion(figures))
+                                        .or(() -> missingDeadTopic(settings.deadTopic()))
                                         .orElse(""));
         List<QueueFigures.Partition> partitions =
                 figures.partitions().stream()
@@ -124,6 +125,11 @@ record QueueDescriptions(
                 .map(topic -> QueueTopics.retentionMs(topic, defaults).orElse(Long.MAX_VALUE))
                 .filter(ms -> ms < figures.longestDelayMs())
                 .map(ms -> why.formatted(name, ms, figures.longestDelayMs()));
+    }
+
+    private Optional<String> missingDeadTopic(String name) {
+        String why = "its dead topic %s does not exist: create it, or run 'taffrail queue alter'";
+        return image.topic(name).isPresent() ? Optional.empty() : Optional.of(why.formatted(name));
     }
 
     private Optional<String> hazard(String name, long delayMs) {

@@ -93,7 +93,7 @@ final class QueuePuts {
                                 return Failures.future(refusal.get());
                             }
                             return request.getValidateOnly()
-                                    ? CompletableFuture.completedFuture(valid)
+                                    ? preview(request, store, topic, valid)
                                     : change(request, store, topic, valid.getPut().hasPrevious());
                         });
     }
@@ -121,6 +121,18 @@ final class QueuePuts {
     private Optional<LogFailure> refusalOf(TopicImage topic, long delayMs, String field) {
         return QueueTopics.hazard(topic, delayMs, environment.defaults())
                 .map(why -> LogFailure.of(LogError.INVALID_CONFIG, why).inField(field));
+    }
+
+    /** Validates again with the offsets of a dead topic that exists, which may cause a warning. */
+    private CompletableFuture<QueueResponse> preview(
+            PutQueueRequest request, StoreQueue store, TopicImage topic, QueueResponse valid) {
+        Optional<TopicImage> dead =
+                environment.cluster().image().topic(store.getSettings().getDeadTopic());
+        if (dead.isEmpty() || valid.getPut().hasPrevious()) {
+            return CompletableFuture.completedFuture(valid);
+        }
+        return withStarts(store, request.getStart(), topic, dead.get())
+                .thenCompose(complete -> router.askPatiently(question(request, complete, true)));
     }
 
     private CompletableFuture<QueueResponse> change(

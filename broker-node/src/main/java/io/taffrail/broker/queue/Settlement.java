@@ -25,7 +25,7 @@ record Settlement(
         List<Item> items,
         Optional<TaskIds.Resume> stop,
         List<TaskId> running,
-        Optional<Holder> runner,
+        Optional<TaskIds.Resume> runner,
         Optional<String> principal) {
     /** Outcome of one task, with the id as its worker has sent it. */
     record Item(String text, TaskId id, Outcome outcome) {}
@@ -65,7 +65,7 @@ record Settlement(
                 running,
                 running.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(WorkTranslator.holder(asked, request.getResume())),
+                        : Optional.of(ids.resume(request.getResume(), "resume")),
                 WorkTranslator.principal(asked));
     }
 
@@ -83,7 +83,10 @@ record Settlement(
      */
     SettleResponse applyTo(TaskQueue queue, Moment now) throws RefusedException {
         SettleResponse.Builder response = SettleResponse.newBuilder();
-        runner.ifPresent(holder -> queue.onRunning(holder, running));
+        if (runner.isPresent()) {
+            Holder holder = new Holder(runner.get().workerId(), principal);
+            queue.onRunning(holder, runner.get().received(), running);
+        }
         for (Item item : items) {
             Optional<LogFailure> refusal = queue.settle(item.id, item.outcome, principal, now);
             QueueChanges.require(refusal.filter(why -> why.error() != LogError.GRANT_LOST));

@@ -130,16 +130,15 @@ public final class TaskQueue {
     }
 
     /** Lets the lost tasks that a worker still runs take its room again (Q3). */
-    public void onRunning(Holder holder, List<TaskId> running) {
-        for (TaskId id : running) {
-            Lane lane = table.lanes().get(id.partition());
-            Task task = lane == null ? null : lane.open.get(id.offset());
-            boolean isHeld =
-                    task != null && task.state == State.HELD && task.grant.equals(id.grant());
-            if (!isHeld && id.grant().isAfter(Grant.NONE) && !id.grant().isAfter(grants.last())) {
-                workers.claimLoss(holder, id);
-            }
-        }
+    public void onRunning(Holder holder, Grant received, List<TaskId> running) {
+        workers.claimLosses(holder, received, running.stream().filter(this::mayBeLost).toList());
+    }
+
+    private boolean mayBeLost(TaskId id) {
+        Lane lane = table.lanes().get(id.partition());
+        Task task = lane == null ? null : lane.open.get(id.offset());
+        boolean isHeld = task != null && task.state == State.HELD && task.grant.equals(id.grant());
+        return !isHeld && id.grant().isAfter(Grant.NONE) && !id.grant().isAfter(grants.last());
     }
 
     /** Gives a worker no more tasks, and releases those after {@code received}. */

@@ -40,6 +40,9 @@ final class Worker {
     /** Most tasks that it has asked for. */
     int places;
 
+    /** Last grant that it had received when it named its running tasks. */
+    Grant reported = Grant.NONE;
+
     int suspects;
     boolean stopped;
 

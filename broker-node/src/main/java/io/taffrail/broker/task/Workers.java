@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -222,15 +223,24 @@ final class Workers {
         addLost(holderOf(task), task.id());
     }
 
-    /** Notes a lost task that a failover or the end of a lease has made the queue forget. */
-    void claimLoss(Holder holder, TaskId id) {
+    /**
+     * Notes lost tasks that a failover or the end of a lease has made the queue forget. One report
+     * counts for each delivery, because a delayed copy may name tasks that have ended since.
+     */
+    void claimLosses(Holder holder, Grant received, List<TaskId> ids) {
         Worker worker = workers.get(holder.workerId());
-        if (worker != null
-                && !worker.isForeignTo(holder.principal())
-                && worker.lost.size() < worker.places
-                && !losers.containsKey(id.grant())) {
-            addLost(worker, id);
-            claimed.add(id.grant());
+        if (worker == null
+                || worker.isForeignTo(holder.principal())
+                || worker.places == 0
+                || !received.isAfter(worker.reported)) {
+            return;
+        }
+        worker.reported = received;
+        for (TaskId id : ids) {
+            if (worker.lost.size() < worker.places && !losers.containsKey(id.grant())) {
+                addLost(worker, id);
+                claimed.add(id.grant());
+            }
         }
     }
 

@@ -34,13 +34,18 @@ class SharedWorkersTest {
         mail.pass(QueueDriver.TIMEOUT_MS);
         mail.append(0);
         mail.failOver();
-        mail.queue().onRunning(hung.holder, List.of(hung.tasks.get(0).id()));
+        Grant received = hung.tasks.get(1).id().grant();
+        List<TaskId> running = List.of(hung.tasks.get(0).id());
+        mail.queue().onRunning(hung.holder, received, running);
         hung.settle(hung.tasks.remove(1).id(), new Outcome.Release());
         mail.pass(ATTEMPT_MS);
         assertThat(hung.offsets()).containsExactly(0L);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("all workers");
         hung.settle(DONE);
         assertThat(hung.tasks).extracting(Delivery.Dealt::attempt).containsExactly(1);
+
+        mail.queue().onRunning(hung.holder, received, running); // a delayed copy
+        assertThat(mail.queue().figures().obstacle()).isEmpty();
     }
 
     @Test

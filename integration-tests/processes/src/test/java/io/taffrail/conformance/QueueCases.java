@@ -129,6 +129,29 @@ record QueueCases(Run run) {
     }
 
     @Case(alone = true)
+    void aHungWorkerKeepsNoFurtherTaskAfterItsLeaseHasEnded() throws Exception {
+        Worker worker = begin("hold-deaf", "hold-deaf", "a").work(2);
+        worker.awaitRuns(2);
+        run.together(() -> run.stage().cutOffClients());
+        Deadline.await("the lease has ended", this::holdsNothing);
+        run.together(() -> run.stage().breakConnections());
+
+        Deadline.await(
+                "the queue knows that the worker hangs",
+                () -> run.judge().queue(run.name()).getProblem().contains("all workers"));
+        Deadline.await("the surplus is released", this::holdsNothing);
+        worker.askToStop();
+        run.awaitLogged("waits for the handlers of lost tasks");
+        worker.release();
+        Client.succeeded(worker.ended());
+        assertThat(worker.runs()).containsExactly("hold-deaf#1", "hold-deaf#1");
+    }
+
+    private boolean holdsNothing() {
+        return run.judge().queue(run.name()).getHeldCount() == 0;
+    }
+
+    @Case(alone = true)
     void aWorkerOutlivesItsOldConnections() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());

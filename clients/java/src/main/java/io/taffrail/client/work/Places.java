@@ -39,6 +39,10 @@ final class Places {
         return running.stream().map(place -> place.task.getId()).toList();
     }
 
+    List<String> lostNames() {
+        return running.stream().filter(place -> place.isLost).map(place -> place.name).toList();
+    }
+
     /** Frees a place, and returns whether {@link #lose} has interrupted its thread. */
     boolean end(Place place) {
         running.remove(place);

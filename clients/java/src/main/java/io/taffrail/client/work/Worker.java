@@ -354,11 +354,19 @@ public final class Worker implements TaskStream.Listener {
         if (!last.isEmpty()) {
             settler.add(SettleRequest.newBuilder().setStop(last).build());
         }
+        List<String> lost;
         synchronized (this) {
             stopping = true;
+            lost = places.lostNames();
             notifyAll();
         }
         release(task -> true);
+        if (!lost.isEmpty()) {
+            LOG.warn(
+                    "queue {}: the stop waits for the handlers of lost tasks: {}. If they hang, use SIGKILL",
+                    queue,
+                    String.join(", ", lost));
+        }
     }
 
     /** Returns whether the calling thread runs this worker or one of its handlers. */

@@ -372,6 +372,22 @@ class QueuesIT {
     }
 
     @Test
+    void aRetentionThatEndsBeforeATaskIsDueIsShown() throws Exception {
+        create();
+        send("a");
+        try (WorkCall worker = work(1)) {
+            SettleRequest.Builder later = SettleRequest.newBuilder();
+            later.addRetryBuilder().setId(worker.next().getId()).setDelayMs(3_600_000);
+            settle(later);
+        }
+        assertThat(described().problem()).isEmpty();
+        await(client.admin().alterTopicConfig(name, Map.of("retention.ms", "600000"), Set.of()));
+        Deadline.await("it is known", () -> described().problem().contains("tasks are due"));
+        await(client.admin().alterTopicConfig(name, Map.of(), Set.of("retention.ms")));
+        Deadline.await("it is mended", () -> described().problem().isEmpty());
+    }
+
+    @Test
     void changesOfTheTopicThatLoseRecordsAreShown() throws Exception {
         create("--delay", "1h");
         send("a", "b");
@@ -417,11 +433,12 @@ class QueuesIT {
         create();
         send("a");
         await(client.admin().deleteTopic(name + ".dead"));
+        Deadline.await("the topic is missed", () -> described().problem().contains(".dead does"));
+        String withoutLetter = described().problem();
         try (WorkCall worker = work(1)) {
             reject(worker.next());
-            Deadline.await(
-                    "the problem is known",
-                    () -> described().problem().contains(".dead does not exist"));
+            Deadline.await("the letter waits", () -> !described().problem().equals(withoutLetter));
+            assertThat(described().problem()).contains(".dead does not exist");
             queue("alter").requireDone();
             assertThat(deadLetters(1)).hasSize(1);
             assertThat(described().problem()).isEmpty();
@@ -436,6 +453,10 @@ class QueuesIT {
         try (WorkCall worker = work(1)) {
             Task held = worker.next();
             assertThat(text(held)).isEqualTo("a#1");
+            assertThat(queue("reset", "--to", "earliest", "--dry-run").err()).contains("run again");
+            assertThat(queue("reset", "--to", "@2100-01-01T00:00:00Z", "--dry-run").err())
+                    .contains("is in the future")
+                    .doesNotContain("run again");
             assertThat(queue("reset", "--to", "earliest", "-o", "json").out())
                     .contains("\"droppedCount\":1");
             assertThat(worker.nextLost()).isEqualTo(held.getId());
@@ -629,6 +650,8 @@ class QueuesIT {
     void aNewQueueWarnsOfEarlierRecordsInItsDeadTopic() throws Exception {
         node.createTopic(name + ".dead", 1);
         send(ProducerSettings.defaults(), Stream.of(ProducerRecord.of(name + ".dead", "old")));
+        assertThat(queue("create", "--topic", name, "--dry-run").requireDone().err())
+                .contains("warning", "up to 1 earlier records");
         assertThat(queue("create", "--topic", name).requireDone().err())
                 .contains("warning", "up to 1 earlier records");
     }
