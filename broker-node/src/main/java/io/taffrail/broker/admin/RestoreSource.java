@@ -80,10 +80,15 @@ final class RestoreSource {
                                     topic,
                                     found.stream()
                                             .limit(NAMED)
-                                            .map(folder -> folder.tier().tierId().toString())
+                                            .map(RestoreSource::label)
                                             .collect(Collectors.joining(", "))));
         }
         return found.get(0);
+    }
+
+    private static String label(Bucket.Folder folder) {
+        return folder.tier().tierId()
+                + (RestoreWarnings.ofRehearsal(folder.tier()).isPresent() ? " (a copy)" : "");
     }
 
     /** Refuses partitions that lack objects, unless the operator has accepted that. */

@@ -4,10 +4,12 @@ package io.taffrail.broker.admin;
 import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
+import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Forecast of what a cluster deletes after a restore (S14). Pure. */
 final class RestoreWarnings {
@@ -17,6 +19,7 @@ final class RestoreWarnings {
     static List<String> check(
             StoredTopic topic, RestoreTopicRequest request, String clusterId, long nowMs) {
         List<String> warnings = new ArrayList<>();
+        ofRehearsal(topic.tier()).ifPresent(warnings::add);
         for (TopicSetting setting :
                 List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
             long limit = limit(request.getConfigsOrDefault(setting.key(), "-1"));
@@ -49,6 +52,16 @@ final class RestoreWarnings {
             warnings.add(ofTakeOver(topic.tier().tierId()));
         }
         return warnings;
+    }
+
+    /** Returns a warning if the tier continues one that may have grown since. */
+    static Optional<String> ofRehearsal(TopicTier tier) {
+        if (tier.former().isEmpty() || tier.former().get(0).takenOver()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "the tier %s continues %s without a take-over, so it lacks all that was written there since. If it is a rehearsal, restore that tier instead: 'taffrail tier list' compares them"
+                        .formatted(tier.tierId(), tier.former().get(0).tierId()));
     }
 
     static String ofTakeOver(TierId source) {

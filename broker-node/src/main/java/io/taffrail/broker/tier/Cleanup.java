@@ -20,6 +20,12 @@ import java.util.Optional;
 final class Cleanup {
     private static final Duration FIRST_SWEEP_WITHIN = Duration.ofHours(1);
 
+    /** The same after a former leader, which may have known of a missing object. */
+    private static final Duration SUCCESSOR_SWEEPS_WITHIN = Duration.ofMinutes(1);
+
+    /** Time between two looks for a take-over, which a quiet topic would not notice (S14). */
+    private static final long LOOK_NANOS = Duration.ofMinutes(5).toNanos();
+
     /** Time after which a sweep is repeated that has failed or found an object missing. */
     private static final Duration SWEEP_AGAIN = Duration.ofMinutes(1);
 
@@ -31,6 +37,7 @@ final class Cleanup {
     private List<ObjectKey> obsolete = List.of();
     private boolean sweepsAfterCommit = true; // the objects of former leaders lie below it then
     private long sweepNanos;
+    private long lookedNanos;
     private volatile List<ObjectKey> missing = List.of();
     private volatile Optional<ObjectKey> returned = Optional.empty();
     private volatile long clearedOffset;
@@ -40,14 +47,16 @@ final class Cleanup {
 
     private record Swept(List<ObjectKey> missing, Optional<ObjectKey> returned) {}
 
-    Cleanup(PartitionTier tier, StoreWork work) {
+    Cleanup(PartitionTier tier, StoreWork work, int leaderEpoch) {
         this.tier = tier;
         this.work = work;
         this.clock = tier.broker().environment().clock();
         this.interval = tier.broker().environment().sweepInterval();
         this.trouble = new Trouble(clock);
+        this.lookedNanos = clock.nanoTime();
+        Duration within = leaderEpoch == 0 ? FIRST_SWEEP_WITHIN : SUCCESSOR_SWEEPS_WITHIN;
         // Spread, because a broker becomes the leader of many partitions at once.
-        long spreadMs = Math.min(FIRST_SWEEP_WITHIN.toMillis(), interval.toMillis());
+        long spreadMs = Math.min(within.toMillis(), interval.toMillis());
         sweepIn(
                 Duration.ofMillis(
                         Math.floorMod(tier.partition().hashCode() * 2_654_435_761L, spreadMs)));
@@ -90,6 +99,7 @@ final class Cleanup {
         if (clock.nanoTime() - sweepNanos >= 0) {
             obsolete = List.of();
             hasBacklog = true;
+            lookedNanos = clock.nanoTime();
             sweepIn(SWEEP_AGAIN);
             work.upload(
                     () -> sweep(facts.tier(), committed),
@@ -98,6 +108,38 @@ final class Cleanup {
         } else if (!obsolete.isEmpty()) {
             delete(obsolete, committed);
             obsolete = List.of();
+        } else if (clock.nanoTime() - lookedNanos >= LOOK_NANOS) {
+            work.upload(() -> look(facts, committed), this::onLooked, trouble);
+        }
+    }
+
+    /**
+     * Fails after a take-over. Returns whether the oldest object exists, because a new owner that
+     * deletes the topic also deletes its marker. Blocks.
+     */
+    private boolean look(TierFacts facts, TierManifest committed) throws StoreException {
+        if (tier.partition().partition() == 0) {
+            work.requireOwnTier(facts);
+        }
+        if (committed.getNodesCount() == 0) {
+            return true;
+        }
+        ObjectKey oldest = tier.objects().keyOf(committed.getNodes(0));
+        try {
+            var unused = tier.objects().store().get(oldest.toString(), 0, 1);
+            return true;
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private void onLooked(boolean hasOldest) {
+        lookedNanos = clock.nanoTime();
+        if (!hasOldest) {
+            sweepIn(Duration.ZERO);
         }
     }
 

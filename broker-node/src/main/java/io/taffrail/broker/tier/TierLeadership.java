@@ -66,7 +66,7 @@ public final class TierLeadership {
                         log.partition(), leaderEpoch, tier.broker().commits(), environment.clock());
         this.work = new StoreWork(tier, leaderEpoch, this::step);
         this.entry = new LeaderEntry(tier, log, wanted, work, onAdmission);
-        this.cleanup = new Cleanup(tier, work);
+        this.cleanup = new Cleanup(tier, work, leaderEpoch);
         this.uploads = new Uploads(tier, leaderEpoch, work, wanted, cleanup);
     }
 

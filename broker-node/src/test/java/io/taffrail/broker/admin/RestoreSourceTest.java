@@ -51,7 +51,7 @@ class RestoreSourceTest {
     @Test
     void operatorMustChooseBetweenOriginalAndRehearsal() {
         assertThatThrownBy(() -> choose(Optional.empty(), ORIGINAL, successor(false)))
-                .hasMessageContainingAll(ORIGINAL.tierId().toString(), NEXT.toString(), "--tier");
+                .hasMessageContainingAll(ORIGINAL.tierId().toString(), NEXT + " (a copy)", "--tier");
         assertThat(choose(Optional.of(ORIGINAL.tierId()), ORIGINAL, successor(false)))
                 .isEqualTo(ORIGINAL.tierId());
     }
@@ -162,5 +162,12 @@ class RestoreSourceTest {
                                         true,
                                         0))
                 .hasMessageContaining("partition 0 cannot be restored: the object x is damaged");
+    }
+
+    @Test
+    void restoreOfARehearsalNamesTheOriginal() {
+        assertThat(RestoreWarnings.ofRehearsal(successor(false)).orElseThrow())
+                .contains("continues " + ORIGINAL.tierId());
+        assertThat(RestoreWarnings.ofRehearsal(successor(true))).isEmpty();
     }
 }

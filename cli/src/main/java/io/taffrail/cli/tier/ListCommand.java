@@ -9,6 +9,7 @@ import io.taffrail.cli.Table;
 import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.tier.bucket.Bucket;
+import io.taffrail.tier.bucket.StoreMarker;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.io.IOException;
 import java.time.Instant;
@@ -59,6 +60,11 @@ final class ListCommand implements Callable<Integer> {
             }
             if (topics.isEmpty() && unreadable.isEmpty()) {
                 streams.err().println(reader.location() + " has no topics");
+                if (!StoreMarker.hasAny(reader.store())) {
+                    streams.err()
+                            .warn(
+                                    "no cluster has marked this place as its store. Give the whole tier.store of the brokers, with its prefix");
+                }
             }
         }
         return ExitCode.OK;
@@ -117,11 +123,11 @@ final class ListCommand implements Callable<Integer> {
                 .ifPresent(next -> notes.add("taken over by " + next));
         former(topic).ifPresent(former -> notes.add("continues " + former));
         named(missing(topic))
-                .ifPresent(names -> notes.add("partitions without a manifest: " + names));
+                .ifPresent(names -> notes.add("no manifest in partition " + names));
         named(damaged(topic))
-                .ifPresent(names -> notes.add("partitions with a damaged manifest: " + names));
+                .ifPresent(names -> notes.add("damaged manifest in partition " + names));
         named(incomplete(topic))
-                .ifPresent(names -> notes.add("partitions that lack objects: " + names));
+                .ifPresent(names -> notes.add("objects are missing in partition " + names));
         return notes;
     }
 

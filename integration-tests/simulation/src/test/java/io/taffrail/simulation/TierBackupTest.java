@@ -12,6 +12,7 @@ import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.model.tier.TierId;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
@@ -238,5 +239,34 @@ final class TierBackupTest {
     private PartitionLog log() {
         return broker.log(cluster.image().topic(TOPIC).orElseThrow().partitions().get(0))
                 .orElseThrow();
+    }
+
+    private void restartWithDailySweeps() {
+        broker.configure(List.of("tier.sweep.interval.ms=86400000"));
+        restart();
+        cluster.runFor(Duration.ofMinutes(1));
+    }
+
+    @Test
+    void aQuietTopicLearnsOfATakeOver() throws IOException {
+        restartWithDailySweeps();
+        String tier = data.get(0).substring(0, data.get(0).indexOf('/'));
+        bucket.put(tier + "/taken-over/" + TierId.derivedFrom("next"), Content.of(new byte[1]));
+        cluster.runFor(Duration.ofSeconds(330));
+
+        assertThat(findings()).contains("tier_store_failing");
+    }
+
+    @Test
+    void aQuietTopicAndItsNextLeaderLearnThatItsTierWasDeleted() throws IOException {
+        restartWithDailySweeps();
+        for (String key : keys(data.get(0).substring(0, data.get(0).indexOf('/') + 1))) {
+            bucket.delete(key);
+        }
+        cluster.runFor(Duration.ofSeconds(330));
+        assertThat(findings()).contains("tier_objects_damaged");
+
+        restartWithDailySweeps();
+        assertThat(findings()).contains("tier_objects_damaged");
     }
 }

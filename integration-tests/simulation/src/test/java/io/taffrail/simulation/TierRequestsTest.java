@@ -101,6 +101,19 @@ final class TierRequestsTest {
         assertThat(putsGetsListsAndDeletesOfARound()).as("rest").containsExactly(0L, 1L, 0L, 0L);
     }
 
+    @Test
+    void aQuietTopicCostsTheRequestsThatTheManualNames() {
+        start(-1);
+        writeSegment();
+        cluster.runFor(ROUND);
+        long gets = bucket.requests(Request.GET);
+        long lists = bucket.requests(Request.LIST);
+        cluster.runFor(ROUND.multipliedBy(30));
+
+        assertThat(bucket.requests(Request.GET) - gets).isEqualTo(30 + 2);
+        assertThat(bucket.requests(Request.LIST) - lists).isEqualTo(1);
+    }
+
     @ParameterizedTest
     @CsvSource({".data, 1", ".manifest, 2"})
     void unreadableUploadsDoNotPileUpThroughRestarts(String suffix, long puts) {

@@ -37,6 +37,11 @@ public final class StoreMarker {
                 .anyMatch(object -> object.key().equals(key));
     }
 
+    /** Returns whether the store has the marker of any cluster. */
+    public static boolean hasAny(ObjectStore store) throws StoreException {
+        return !store.list(FOLDER, "").isEmpty();
+    }
+
     /** Throws a refusal unless the store has the marker. Only its existence counts. */
     public static void require(ObjectStore store, UUID storeId) throws StoreException {
         try {

@@ -95,7 +95,7 @@ final class Proxies {
         }
         if (!hasWarned.getAndSet(true)) {
             LOG.warn(
-                    "{} is ignored for the object store, which is reached directly. Write it as http://[user:password@]host:port, or add the store's host to NO_PROXY",
+                    "{} is ignored for the object store, which is reached directly. Write it as http://[user:password@]host:port, or add the store's host to NO_PROXY. Percent-encode the user and password, such as %40 for @ and %23 for #. For a host name with _, give its IP address",
                     name);
         }
         return Optional.empty();

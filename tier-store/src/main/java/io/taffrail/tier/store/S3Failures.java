@@ -152,6 +152,10 @@ final class S3Failures {
             return refused(
                     "access to the KMS key is denied. Allow kms:GenerateDataKey and kms:Decrypt on it for the keys in use");
         }
+        if ((status == 401 || status == 403) && code(answer).isEmpty()) {
+            return refused(
+                    "access is denied, but the answer is not one of S3. Check the rules of any proxy, and tier.s3.endpoint");
+        }
         if (status == 401 || status == 403) {
             return refused(
                     "access is denied. Allow "
@@ -169,10 +173,24 @@ final class S3Failures {
         if (status >= 500 || status == 408 || status == 409 || status == 429 || status == 307) {
             return unavailable("the store cannot serve requests now. Check it if this lasts");
         }
+        if (!code(answer).isEmpty() && endpointHasBucket()) {
+            return refused(
+                    "the store rejects the request. Remove the bucket from tier.s3.endpoint, or check the settings of the bucket");
+        }
         // A proxy answers 404 while it has no route to the store.
         return code(answer).isEmpty()
                 ? unavailable("the answer is not one of S3. Check tier.s3.endpoint and any proxy")
                 : refused("the store rejects the request. Check the settings of the bucket");
+    }
+
+    private boolean endpointHasBucket() {
+        String bucket = settings.bucket();
+        return settings.endpoint()
+                .filter(
+                        url ->
+                                url.getHost().startsWith(bucket + ".")
+                                        || (url.getPath() + "/").contains("/" + bucket + "/"))
+                .isPresent();
     }
 
     private static Diagnosis tooLarge() {

@@ -47,6 +47,8 @@ final class ProxiesTest {
             strings = {
                 "socks5://u:hunter2@proxy.test",
                 "https://proxy.test",
+                "http://u:hunter2@x@proxy.test",
+                "http://my_proxy:3128",
                 "http://u:hunter2 @proxy.test"
             })
     void warnsOnceOfAVariableThatCannotWork(String url) {
@@ -65,7 +67,7 @@ final class ProxiesTest {
         assertThat(lines.list)
                 .singleElement()
                 .asString()
-                .contains("HTTPS_PROXY")
+                .contains("HTTPS_PROXY", "%40", "with _")
                 .doesNotContain("hunter2");
     }
 }
