@@ -51,7 +51,8 @@ class RestoreSourceTest {
     @Test
     void operatorMustChooseBetweenOriginalAndRehearsal() {
         assertThatThrownBy(() -> choose(Optional.empty(), ORIGINAL, successor(false)))
-                .hasMessageContainingAll(ORIGINAL.tierId().toString(), NEXT + " (a copy)", "--tier");
+                .hasMessageContainingAll(
+                        ORIGINAL.tierId().toString(), NEXT + " (a copy)", "--tier");
         assertThat(choose(Optional.of(ORIGINAL.tierId()), ORIGINAL, successor(false)))
                 .isEqualTo(ORIGINAL.tierId());
     }

@@ -122,8 +122,7 @@ final class ListCommand implements Callable<Integer> {
         contents.successorOf(topic.tier().tierId())
                 .ifPresent(next -> notes.add("taken over by " + next));
         former(topic).ifPresent(former -> notes.add("continues " + former));
-        named(missing(topic))
-                .ifPresent(names -> notes.add("no manifest in partition " + names));
+        named(missing(topic)).ifPresent(names -> notes.add("no manifest in partition " + names));
         named(damaged(topic))
                 .ifPresent(names -> notes.add("damaged manifest in partition " + names));
         named(incomplete(topic))
