@@ -70,7 +70,7 @@ final class DeleteCommand implements Callable<Integer> {
 
     private static String noteOnTier(String tier) {
         return ("Its objects in the store are deleted too, unless another cluster has taken them over: the tier %s, and all tiers that it took over."
-                        + " Other clusters that read them lose these records. To undelete, put the objects back and run 'taffrail topic restore' with --take-over.")
+                        + " Other clusters that read them lose these records. To undelete, put the objects back and run 'taffrail topic restore' with --take-over. Records that were not uploaded do not come back.")
                 .formatted(tier);
     }
 }

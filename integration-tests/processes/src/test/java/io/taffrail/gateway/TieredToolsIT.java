@@ -309,7 +309,10 @@ class TieredToolsIT {
                     .describedAs("local start and uploaded end")
                     .containsPattern("\n +1 +0 +1 +[1-9]");
 
-            run(here, 0, "topic delete taken");
+            assertThat(here.runHere("cluster", "health").out())
+                    .contains("which only this cluster has");
+            assertThat(run(here, 0, "topic delete taken"))
+                    .contains("not uploaded do not come back");
             run(here, 0, "topic delete witness");
             Deadline.await(
                     "the other topic's objects are gone",

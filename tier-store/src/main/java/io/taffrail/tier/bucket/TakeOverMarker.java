@@ -98,7 +98,7 @@ public final class TakeOverMarker {
         if (!successors.isEmpty()) {
             throw new StoreException(
                     StoreException.Kind.REFUSED,
-                    "another cluster has taken over the topic '%s' and deletes its objects, so this one no longer uploads it. Move its clients there, and delete it here (%s has the object %s%s)"
+                    "another cluster has taken over the topic '%s' and deletes its objects, so this one no longer uploads it. Move its clients there, and copy the records from the uploaded end in 'taffrail topic describe' on, which only this cluster has. Then delete it here (%s has the object %s%s)"
                             .formatted(
                                     topic, store.location(), folderIn(tierId), successors.get(0)));
         }
