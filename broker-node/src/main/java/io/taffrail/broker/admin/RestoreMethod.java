@@ -116,7 +116,7 @@ final class RestoreMethod {
     private CompletableFuture<StoredTopic> source(
             Bucket.Contents contents, RestoreTopicRequest request, Optional<TierId> asked) {
         if (!request.getAcceptLoss()
-                || asked.filter(contents.unreadable()::containsKey).isEmpty()) {
+                || asked.filter(id -> contents.unreadable().containsKey(id)).isEmpty()) {
             return choose(contents, request.getTopic(), asked).thenCompose(bucket::describe);
         }
         TierId tierId = asked.orElseThrow();

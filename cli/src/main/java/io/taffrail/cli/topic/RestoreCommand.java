@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
         name = "restore",
         description = {
             "Create a topic from what another cluster has uploaded to this cluster's object store.",
-            "It copies no records, and shows the offsets of each partition. Groups and permissions are not"
+            "It copies no records, and shows the offsets of each partition. Restart Kafka's consumers of this topic before you produce, or they may skip new records. Groups and permissions are not"
                     + " restored. 'tier list' shows the topics in a store."
         })
 final class RestoreCommand implements Callable<Integer> {
@@ -101,6 +101,7 @@ final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        timeoutSeconds = atLeastOne("--timeout", timeoutSeconds);
         TopicRestore request = request();
         List<QueueDescription> queues = new QueueLosses(connection, streams, name).queues();
         requireNoWorkers(queues, request);
@@ -168,8 +169,7 @@ final class RestoreCommand implements Callable<Integer> {
     }
 
     private Reply<RestoredTopic> send(TopicRestore restore) throws CommandFailedException {
-        try (TaffrailClient client =
-                connection.open(Duration.ofSeconds(atLeastOne("--timeout", timeoutSeconds)))) {
+        try (TaffrailClient client = connection.open(Duration.ofSeconds(timeoutSeconds))) {
             return TaffrailClient.await(
                     RemoteAdmin.of(client.admin()).topics().restoreTopic(restore));
         } catch (TaffrailException e) {

@@ -197,7 +197,11 @@ class TieredToolsIT {
                     .contains(
                             "would restore", "min.compaction.lag.ms is stored, but has no effect");
             assertThat(run(there, 0, "topic restore orders --config retention.ms=30d"))
-                    .contains("offsets 2", "--take-over", "Groups and permissions");
+                    .contains(
+                            "offsets 2",
+                            "--take-over",
+                            "Groups and permissions",
+                            "Restart Kafka's consumers");
             assertThat(run(there, 1, "topic restore orders")).doesNotContain("--if-not-exists");
             refuseASecondOwner(there, copy);
             assertThat(run(there, 0, "topic restore orders --take-over"))
