@@ -36,7 +36,7 @@ import picocli.CommandLine.Spec;
         name = "restore",
         description = {
             "Create a topic from what another cluster has uploaded to this cluster's object store.",
-            "It copies no records, and shows the offsets of each partition. Restart Kafka's consumers of this topic before you produce, or they may skip new records. Groups and permissions are not"
+            "It copies no records, and shows the offsets of each partition. Groups and permissions are not"
                     + " restored. 'tier list' shows the topics in a store."
         })
 final class RestoreCommand implements Callable<Integer> {
@@ -228,7 +228,7 @@ final class RestoreCommand implements Callable<Integer> {
         }
         streams.err()
                 .println(
-                        "Groups and permissions are not restored, and the last transactions may be incomplete. 'taffrail tier verify' checks all objects.");
+                        "Groups and permissions are not restored, and the last transactions may be incomplete. 'taffrail tier verify' checks all objects. Restart Kafka's consumers of this topic before you produce, or they may skip new records.");
     }
 
     private Map<String, String> plainConfigs() {
