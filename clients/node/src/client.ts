@@ -320,7 +320,7 @@ export class Client implements AsyncDisposable {
       partitionCount: given.partitions,
       replicationFactor: given.replicas,
       configs: Object.fromEntries(
-        Object.entries(given.config ?? {}).map(([key, value]) => [key, String(value)]),
+        Object.entries<string | number>(given.config ?? {}).map(([key, value]) => [key, String(value)]),
       ),
     };
     try {

@@ -67,7 +67,7 @@ export function ofExistingTopic(log: Log, wanted: TopicOptions, found: TopicDesc
     ["partitions", Number(wanted.partitions), found.partitions.length],
     ["replicas", Number(wanted.replicas), found.replicationFactor],
   ];
-  for (const [key, value] of Object.entries(wanted.config ?? {})) {
+  for (const [key, value] of Object.entries<string | number>(wanted.config ?? {})) {
     if (!/^[\d.]+ ?[A-Za-z]+$/.test(String(value)))
       rows.push([key, String(value), found.configs.find((each) => each.name === key)?.value]);
   }

@@ -156,7 +156,7 @@ export interface TopicOptions extends Abortable {
   partitions?: number;
   replicas?: number;
   /** Settings such as `{ "retention.ms": "7d" }`. */
-  config?: Record<string, string | number | bigint | boolean>;
+  config?: Record<string, string>;
   /** If true, the call also succeeds if the topic exists. It stays as it is. */
   existOk?: boolean;
 }
