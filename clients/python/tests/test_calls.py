@@ -3,11 +3,12 @@
 
 import asyncio
 import contextlib
+import sys
 import unittest
 from concurrent.futures import Future
 
 from taffrail import RetryLater
-from taffrail._calls import Call, perform, perform_async
+from taffrail._calls import Call, _trusts_the_count, perform, perform_async
 
 
 def attempt(handler, argument=None):
@@ -69,3 +70,20 @@ class CallsTest(unittest.IsolatedAsyncioTestCase):
             await asyncio.wait([task])
             self.assertTrue(task.cancelled())
         self.assertEqual([False], finished)
+
+
+class SwallowedCancellationTest(unittest.TestCase):
+    def test_it_is_raised_again_or_named(self):
+        async def handle(_):
+            asyncio.current_task().cancel()
+            with contextlib.suppress(asyncio.CancelledError):
+                await asyncio.sleep(60)
+
+        _trusts_the_count.cache_clear()
+        can_tell = sys.version_info >= (3, 13)
+        with (
+            self.assertRaises(asyncio.CancelledError)
+            if can_tell
+            else self.assertLogs("taffrail", "WARNING")
+        ):
+            asyncio.run(perform_async(attempt(handle)))

@@ -5,6 +5,7 @@ Such an operation yields a Call besides the waits of `_waiting`, and then finds 
 """
 
 import asyncio
+import functools
 import inspect
 import sys
 import time
@@ -76,10 +77,21 @@ def perform(work: Work[T]) -> T:
         work.close()
 
 
+@functools.cache  # warns once
+def _trusts_the_count() -> bool:
+    if sys.version_info >= (3, 13):
+        return True
+    LOG.warning(
+        "a handler has returned after a cancellation or a failed TaskGroup, and its input "
+        "counts as done; if it catches CancelledError, it must raise it again"
+    )
+    return False
+
+
 async def perform_async(
     work: Work[T],
     slice_seconds: float = SLICE_SECONDS,
-    is_cancelled: Callable[[], bool] = lambda: sys.version_info >= (3, 13),
+    is_cancelled: Callable[[], bool] = _trusts_the_count,
 ) -> T:
     """Raises a cancellation that a call has swallowed, because that call may be unfinished.
 
