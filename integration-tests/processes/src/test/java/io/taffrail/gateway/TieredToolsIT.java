@@ -20,6 +20,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.FutureTask;
+import java.util.function.IntSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -343,12 +346,12 @@ class TieredToolsIT {
                     .doesNotContain("third");
             assertThat(other.log()).doesNotContain("LOST");
             run(there, 0, "cluster health");
-            undelete(there, folder.resolve("rehearsed"));
+            undelete(other, there, folder.resolve("rehearsed"));
         }
     }
 
     /** Follows the manual's recipe, first with a whole backup and then with one that has holes. */
-    private static void undelete(Taffrail there, Path location) throws Exception {
+    private static void undelete(NodeProcess at, Taffrail there, Path location) throws Exception {
         run(
                 there,
                 0,
@@ -368,6 +371,7 @@ class TieredToolsIT {
 
         run(there, 0, "queue create redone --topic undone");
         deleteAndPutBack(there, backup, location);
+        requireRefusalBesideAWorker(at, there, restore);
         assertThat(run(there, 0, restore)).contains("offsets 4\n", "queue reset redone");
         assertThat(run(there, 0, consume)).contains("record1\nrecord2\nrecord3\nrecord4\n");
 
@@ -385,6 +389,24 @@ class TieredToolsIT {
                 .contains("offsets 2\n", "2 offsets are lost in all");
         run(there, 0, "produce undone --partition 1 --message after");
         assertThat(run(there, 0, consume)).contains("record1\nrecord3\nafter\n");
+    }
+
+    private static void requireRefusalBesideAWorker(NodeProcess at, Taffrail there, String restore)
+            throws Exception {
+        try (TaffrailClient observer = TaffrailClient.connect(at.api().toString())) {
+            IntSupplier workers = () -> await(observer.admin().describeQueue("redone")).workers();
+            try (TaffrailClient client = TaffrailClient.connect(at.api().toString())) {
+                Callable<Void> work =
+                        () -> {
+                            client.work("redone", task -> {}, 1);
+                            return null;
+                        };
+                new Thread(new FutureTask<>(work)).start();
+                Deadline.await("the worker is there", () -> workers.getAsInt() == 1);
+                assertThat(run(there, 1, restore)).contains("stop the workers", "'redone'");
+            }
+            Deadline.await("the worker is gone", () -> workers.getAsInt() == 0);
+        }
     }
 
     private static void deleteAndPutBack(Taffrail there, Path backup, Path location)
