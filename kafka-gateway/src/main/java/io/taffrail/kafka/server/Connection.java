@@ -338,7 +338,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             if (cause instanceof StatusRuntimeException failed
                     && failed.getStatus().getCode() == Status.Code.UNAVAILABLE) {
                 LOG.warn(
-                        "closed the connection of {}, because no broker is available: {}. Check that the cluster runs at the addresses of --bootstrap",
+                        "closed the connection of {}, because no broker is available: {}. Check that the cluster runs, and a separate gateway's --bootstrap",
                         channel.remoteAddress(),
                         PlainText.line(reason(failed)));
             } else if (cause instanceof BadClientException
