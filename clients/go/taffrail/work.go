@@ -40,6 +40,7 @@ var ErrTaskLost = errors.New("taffrail: the task is lost")
 // Close lets the handlers finish, whereas the context cancels them. Their tasks then come again and
 // spend no attempt, also after nil from a handler that may have been cut off: see [Handler]. A handler's
 // own context also ends with [ErrTaskLost]. A handler's panic is logged, and is a failed attempt.
+// A goroutine that outlives its handler and waits for the shutdown must use the context of Work.
 func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, concurrency int) error {
 	switch {
 	case handle == nil:
