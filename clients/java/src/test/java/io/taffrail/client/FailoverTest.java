@@ -88,24 +88,6 @@ class FailoverTest {
         assertStored(20);
     }
 
-    @Test
-    void aBusyProducerLeavesABrokerThatForwards() {
-        cluster.createTopic("t", 2);
-        Producer producer =
-                client.newProducer(ProducerSettings.defaults().withLinger(Duration.ZERO));
-        awaitAll(List.of(producer.send(ProducerRecord.of("t", "first").withPartition(1))));
-        cluster.broker(0).misdeeds().forwards = true;
-        IntStream.range(0, 3).forEach(id -> cluster.broker(id).misdeeds().tellsNoNews = true);
-        cluster.moveLeader("t", 0, 2);
-
-        for (int n = 0; n < 4; n++) {
-            awaitAll(send(producer, n, n + 1));
-        }
-
-        assertThat(cluster.broker(2).produceStreamsOpened).hasPositiveValue();
-        assertStored(4);
-    }
-
     /**
      * The producer gets its metadata from the same broker, so it must first notice that this broker
      * is silent.

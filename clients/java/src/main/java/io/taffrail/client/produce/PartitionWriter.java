@@ -43,6 +43,9 @@ final class PartitionWriter implements Departures.Partition {
      */
     private static final long UNDOUBTED_NANOS = Duration.ofSeconds(2).toNanos();
 
+    /** Minimum time between two moves from a forwarding broker to the leader. */
+    private static final long LEAST_NANOS_BETWEEN_MOVES = Duration.ofSeconds(1).toNanos();
+
     private final PartitionRef partition;
     private final BatchQueue queue;
     private final WriterContext context;
@@ -57,7 +60,8 @@ final class PartitionWriter implements Departures.Partition {
     private int pauses;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
     private long slotSinceNanos;
-
+    private long movedNanos;
+    private boolean moved;
     private volatile Optional<TaffrailException> lastFailure = Optional.empty();
 
     PartitionWriter(PartitionRef partition, BatchQueue queue, WriterContext context) {
@@ -276,14 +280,29 @@ final class PartitionWriter implements Departures.Partition {
         triedEpoch = Math.max(triedEpoch, news.getLeaderEpoch());
         pipeline.setLimits(news.getMaxInFlight(), news.getMaxBatchBytes());
         if (news.getForwarded()) {
-            onDetour |=
-                    !context.connection()
-                            .metadata()
-                            .route(partition)
-                            .address()
-                            .equals(from.address());
+            context.turn().later(Duration.ZERO, () -> moveToLeader(from));
         }
         pump();
+    }
+
+    /**
+     * Moves from a forwarding broker to the leader, if the leader can be reached and no batch is
+     * unanswered.
+     */
+    private void moveToLeader(ProduceStream.Slot from) {
+        long now = context.turn().nowNanos();
+        boolean justMoved = moved && now - movedNanos < LEAST_NANOS_BETWEEN_MOVES;
+        if (slot != from || justMoved || hasUnanswered()) {
+            return;
+        }
+        Route route = context.connection().metadata().route(partition);
+        if (!route.address().equals(from.address())) {
+            moved = true;
+            movedNanos = now;
+            leaveSlot(true);
+            from.letGo();
+            pump();
+        }
     }
 
     void onAck(ProduceStream.Slot from, ProduceAck ack) {
@@ -301,9 +320,6 @@ final class PartitionWriter implements Departures.Partition {
             return;
         }
         backoff.reset();
-        if (onDetour && !hasUnanswered()) {
-            endDetour();
-        }
         pump();
     }
 

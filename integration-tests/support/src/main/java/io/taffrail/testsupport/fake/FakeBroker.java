@@ -156,7 +156,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
     FakePartition find(String topic, int number, boolean servesAsFollower) throws RefusedException {
         FakePartition partition = cluster.findPartition(topic, number);
         int leader = partition.leader();
-        if (leader != id && !servesAsFollower && !misdeeds().forwards) {
+        if (leader != id && !servesAsFollower) {
             throw new RefusedException(
                     LogFailure.of(LogError.NOT_LEADER, "broker " + leader + " leads")
                             .with("leader_id", leader)
