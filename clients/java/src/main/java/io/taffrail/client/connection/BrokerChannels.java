@@ -229,6 +229,21 @@ public final class BrokerChannels implements AutoCloseable {
         return isLate(address) || (outage != null && clock.nanoTime() - outage.untilNanos() < 0);
     }
 
+    /**
+     * Returns whether a broker has not failed since its last answer. If it has, probes it after
+     * each outage. The next outage begins at once, so that all callers share one probe.
+     */
+    boolean hasRecovered(HostPort address) {
+        if (isOut(address)) {
+            return false;
+        }
+        if (outages.computeIfPresent(address, (key, before) -> next(before)) == null) {
+            return true;
+        }
+        Probe.ask(this, address, () -> {});
+        return false;
+    }
+
     @Override
     public void close() {
         closed = true;

@@ -230,17 +230,15 @@ public final class ClusterMetadata {
         MetadataSnapshot now = snapshot.get();
         TopicInfo topic = now.topics().get(partition.topic());
         if (topic == null || partition.partition() >= topic.partitionCount()) {
-            return new Route(doors.choose(), Optional.empty(), OptionalInt.empty(), false);
+            return new Route(doors.choose(), Optional.empty(), OptionalInt.empty());
         }
         TopicInfo.Leader leader = topic.leaders().get(partition.partition());
         HostPort address =
                 leader.id().isPresent() ? now.brokers().get(leader.id().getAsInt()) : null;
-        boolean isDetour = address != null && channels.isLate(address);
-        if (address == null || isDetour || channels.isOut(address)) {
+        if (address == null || channels.isOut(address)) {
             address = doors.choose();
         }
-        return new Route(
-                address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()), isDetour);
+        return new Route(address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()));
     }
 
     /**
@@ -263,16 +261,18 @@ public final class ClusterMetadata {
                                 new Route(
                                         address,
                                         Optional.of(topic.topicId()),
-                                        OptionalInt.of(leader.epoch()),
-                                        false));
+                                        OptionalInt.of(leader.epoch())));
     }
 
-    /** Returns whether a partition that took a detour can now go to its leader. */
-    public boolean isDetourOver(PartitionRef partition) {
+    /**
+     * Returns whether a partition can go from a forwarding broker to its leader. A leader that has
+     * failed must first answer in the background, so that no record waits for a useless attempt.
+     */
+    public boolean isDetourOver(PartitionRef partition, HostPort forwarder) {
         return leader(partition)
                 .filter(leader -> leader.id().isPresent())
                 .map(leader -> snapshot.get().brokers().get(leader.id().getAsInt()))
-                .filter(address -> !channels.isOut(address))
+                .filter(address -> !address.equals(forwarder) && channels.hasRecovered(address))
                 .isPresent();
     }
 

@@ -11,7 +11,5 @@ import java.util.OptionalInt;
  * @param address address of the leader, a follower or a forwarding broker
  * @param topicId topic id, if known
  * @param leaderEpoch newest known leader epoch
- * @param isDetour whether the leader is avoided only until a late connection to it has opened
  */
-public record Route(
-        HostPort address, Optional<String> topicId, OptionalInt leaderEpoch, boolean isDetour) {}
+public record Route(HostPort address, Optional<String> topicId, OptionalInt leaderEpoch) {}

@@ -183,7 +183,7 @@ final class FetchSession implements FetchStream.Listener {
     }
 
     private boolean hasBetterRoute(PartitionReader reader) {
-        return (reader.isOnDetour() && connection.metadata().isDetourOver(reader.partition()))
+        return mayEndDetour(reader)
                 || (reader.slot().filter(slot -> !slot.isAtFollower()).isPresent()
                         && routeToFollower(reader).isPresent());
     }
@@ -428,8 +428,9 @@ final class FetchSession implements FetchStream.Listener {
         }
         reader.onResponse(response);
         keepOrDefer(reader, response);
-        if (response.hasOpened() && response.getOpened().getForwarded() && !slot.isAtFollower()) {
-            moveToLeader(reader, slot);
+        if (response.hasOpened() && mayEndDetour(reader)) {
+            reader.leaveSlot();
+            open(reader);
         }
         if (reader.hasRecords() || reader.isFinished()) {
             ready.add(reader);
@@ -451,13 +452,13 @@ final class FetchSession implements FetchStream.Listener {
         }
     }
 
-    /** Moves a reader from a forwarding broker to the leader, if the leader can be reached. */
-    private void moveToLeader(PartitionReader reader, FetchStream.Slot slot) {
-        Route route = connection.metadata().route(reader.partition());
-        if (!route.address().equals(slot.address()) && reader.mayMove(System.nanoTime())) {
-            reader.leaveSlot();
-            open(reader);
-        }
+    /** Returns whether a reader may now move from a forwarding broker to the leader. */
+    private boolean mayEndDetour(PartitionReader reader) {
+        return reader.isOnDetour()
+                && connection
+                        .metadata()
+                        .isDetourOver(reader.partition(), reader.slot().orElseThrow().address())
+                && reader.mayMove(System.nanoTime());
     }
 
     @Override

@@ -53,7 +53,7 @@ final class PartitionReader {
     private FetchStream.Slot slot; // null if there is none
     private boolean opening;
     private boolean opened;
-    private boolean onDetour;
+    private boolean isForwarded;
     private long slotSinceNanos;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
     private boolean paused;
@@ -238,7 +238,7 @@ final class PartitionReader {
         slot = begun;
         opened = false;
         slotSinceNanos = nowNanos;
-        onDetour = route.isDetour();
+        isForwarded = false;
         route.leaderEpoch().ifPresent(known -> triedEpoch = Math.max(triedEpoch, known));
         windowBytes = window;
         owedBytes = 0;
@@ -250,9 +250,9 @@ final class PartitionReader {
         return Optional.ofNullable(slot);
     }
 
-    /** Returns whether the slot is open at a broker that stands in for a late connection. */
+    /** Returns whether the slot is open at a broker that forwards to the leader. */
     boolean isOnDetour() {
-        return slot != null && opened && onDetour;
+        return slot != null && isForwarded && !slot.isAtFollower();
     }
 
     /** Returns the newest leader epoch with which a slot was opened. */
@@ -305,6 +305,7 @@ final class PartitionReader {
         opened = true;
         lastAttempt = null;
         if (response.hasOpened()) {
+            isForwarded = response.getOpened().getForwarded();
             triedEpoch = Math.max(triedEpoch, response.getOpened().getLeaderEpoch());
             topicId = Optional.of(TopicId.parse(response.getOpened().getTopicId()));
         }

@@ -55,7 +55,8 @@ final class PartitionWriter implements Departures.Partition {
 
     private ProduceStream.Slot slot; // null if there is none
     private volatile boolean opened; // read by callers of send
-    private boolean onDetour;
+    private boolean isForwarded;
+    private boolean isLeaving; // for the leader, after the last answer of the forwarding broker
     private boolean backingOff;
     private int pauses;
     private int triedEpoch = -1; // newest epoch with which a slot was opened
@@ -99,6 +100,9 @@ final class PartitionWriter implements Departures.Partition {
         }
         if (slot == null) {
             open(now);
+        }
+        if (isLeaving) {
+            return;
         }
         while (opened && pipeline.sendNext(slot, now)) {
             slotSinceNanos = now;
@@ -148,7 +152,6 @@ final class PartitionWriter implements Departures.Partition {
         route.leaderEpoch().ifPresent(open::setLeaderEpoch);
         route.leaderEpoch().ifPresent(epoch -> triedEpoch = epoch);
         opened = false;
-        onDetour = route.isDetour();
         slotSinceNanos = now;
         slot = context.streams().open(route.address(), this, open.build());
     }
@@ -168,16 +171,26 @@ final class PartitionWriter implements Departures.Partition {
         if (slot != null && (!opened || hasUnanswered())) {
             onSilence(now - pipeline.oldestSentNanos().orElse(slotSinceNanos));
         }
-        if (opened && onDetour) {
-            endDetour();
-        }
+        endDetour();
         pump();
     }
 
-    /** Leaves the forwarding broker once the leader is connected, if that repeats no record. */
+    /**
+     * Leaves a forwarding broker if the leader can be reached. Without idempotence, a batch that is
+     * sent again may be stored twice. So the writer then stops sending, and leaves after the last
+     * answer.
+     */
     private void endDetour() {
-        if (context.connection().metadata().isDetourOver(partition)
-                && (context.settings().idempotent() || !hasUnanswered())) {
+        long now = context.turn().nowNanos();
+        boolean justMoved = moved && now - movedNanos < LEAST_NANOS_BETWEEN_MOVES;
+        isLeaving =
+                opened
+                        && isForwarded
+                        && !justMoved
+                        && context.connection().metadata().isDetourOver(partition, slot.address());
+        if (isLeaving && (context.settings().idempotent() || !hasUnanswered())) {
+            moved = true;
+            movedNanos = now;
             ProduceStream.Slot former = slot;
             leaveSlot(true);
             former.letGo();
@@ -279,30 +292,9 @@ final class PartitionWriter implements Departures.Partition {
         opened = true;
         triedEpoch = Math.max(triedEpoch, news.getLeaderEpoch());
         pipeline.setLimits(news.getMaxInFlight(), news.getMaxBatchBytes());
-        if (news.getForwarded()) {
-            context.turn().later(Duration.ZERO, () -> moveToLeader(from));
-        }
+        isForwarded = news.getForwarded();
+        endDetour();
         pump();
-    }
-
-    /**
-     * Moves from a forwarding broker to the leader, if the leader can be reached and no batch is
-     * unanswered.
-     */
-    private void moveToLeader(ProduceStream.Slot from) {
-        long now = context.turn().nowNanos();
-        boolean justMoved = moved && now - movedNanos < LEAST_NANOS_BETWEEN_MOVES;
-        if (slot != from || justMoved || hasUnanswered()) {
-            return;
-        }
-        Route route = context.connection().metadata().route(partition);
-        if (!route.address().equals(from.address())) {
-            moved = true;
-            movedNanos = now;
-            leaveSlot(true);
-            from.letGo();
-            pump();
-        }
     }
 
     void onAck(ProduceStream.Slot from, ProduceAck ack) {
@@ -320,6 +312,9 @@ final class PartitionWriter implements Departures.Partition {
             return;
         }
         backoff.reset();
+        if (isLeaving) {
+            endDetour();
+        }
         pump();
     }
 
@@ -358,6 +353,7 @@ final class PartitionWriter implements Departures.Partition {
     private void leaveSlot(boolean maybeStored) {
         slot = null;
         opened = false;
+        isLeaving = false;
         pipeline.takeBackUnanswered(maybeStored);
     }
 

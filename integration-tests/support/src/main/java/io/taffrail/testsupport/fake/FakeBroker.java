@@ -156,7 +156,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
     FakePartition find(String topic, int number, boolean servesAsFollower) throws RefusedException {
         FakePartition partition = cluster.findPartition(topic, number);
         int leader = partition.leader();
-        if (leader != id && !servesAsFollower) {
+        if (leader != id && !servesAsFollower && !misdeeds().forwards) {
             throw new RefusedException(
                     LogFailure.of(LogError.NOT_LEADER, "broker " + leader + " leads")
                             .with("leader_id", leader)
@@ -283,10 +283,15 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
     private void tell(StreamObserver<WatchTopicsResponse> answers) {
         synchronized (cluster) { // so that clients get the versions in order
             List<String> names = watches.get(answers);
-            if (names != null && !misdeeds.tellsNoNews) {
+            // A new connection learns the cluster's id from a watch of a topic that does not exist.
+            if (names != null && (!misdeeds.tellsNoNews || namesNoTopic(names))) {
                 answers.onNext(cluster.metadata(names));
             }
         }
+    }
+
+    private boolean namesNoTopic(List<String> names) {
+        return names.stream().allMatch(name -> cluster.topic(name).isEmpty());
     }
 
     @Override

@@ -27,6 +27,9 @@ public final class Misdeeds {
     /** True while Produce requests are stored without an answer. */
     public volatile boolean holdsAnswers;
 
+    /** Whether the broker forwards requests for partitions that it does not lead. */
+    public volatile boolean forwards;
+
     /** True while the broker drops all messages from and to clients, like a paused process. */
     public volatile boolean hangs;
 
