@@ -4,10 +4,7 @@ package io.taffrail.broker.node;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
-import io.taffrail.api.HealthKind;
-import io.taffrail.broker.admin.KafkaBatchLimit;
 import io.taffrail.broker.config.ControllerAddress;
-import io.taffrail.broker.config.KafkaConfig;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.Role;
 import io.taffrail.broker.http.HttpEndpoints;
@@ -68,7 +65,7 @@ public final class Node implements AutoCloseable {
     private final Optional<Broker> broker;
     private final ApiServer api;
     private final HttpEndpoints http;
-    private Optional<KafkaPort> kafka = Optional.empty();
+    private Optional<NodeKafka> kafka = Optional.empty();
 
     /**
      * Starts a node. It may not be ready yet when this returns.
@@ -383,56 +380,16 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            kafka = Optional.of(starter.start(kafkaSite(config.listen().kafka().get())));
-            started.add(kafka.get());
-            watchKafka(kafka.get(), broker.get());
+            NodeKafka serving =
+                    NodeKafka.start(
+                            starter, config, broker.get(), api.address(), security, registry);
+            kafka = Optional.of(serving);
+            started.add(serving);
         } catch (IOException e) {
             stop();
             throw new NodeStartException(
                     e.getMessage() + ". Choose another address with kafka.listen", e);
         }
-    }
-
-    private void watchKafka(KafkaPort port, Broker own) {
-        HealthKind kind = HealthKind.KAFKA_BATCH_UNREADABLE;
-        own.addNotices(
-                () ->
-                        port.unreadableBatches().stream()
-                                .map(found -> kind.problem(found.summary(), found.advice()))
-                                .toList());
-        own.addNotices(
-                () ->
-                        KafkaBatchLimit.notices(
-                                image(),
-                                config.topics().defaults(),
-                                config.nodeId(),
-                                port.maxBatchBytes()));
-    }
-
-    private KafkaPort.Site kafkaSite(KafkaConfig wanted) throws IOException {
-        HostPort own = api.address();
-        if (InetAddress.getByName(own.host()).isAnyLocalAddress()) {
-            own = new HostPort(InetAddress.getLoopbackAddress().getHostAddress(), own.port());
-        }
-        return new KafkaPort.Site(
-                config.nodeId(),
-                own,
-                wanted.listen(),
-                wanted.advertised(),
-                wanted.createsTopics(),
-                security.filter(secured -> !secured.config().acceptsPlaintext())
-                        .map(secured -> secured::shown),
-                config.limits().memory().kafkaBytes(),
-                broker.orElseThrow()::hasJoined,
-                registry);
-    }
-
-    private boolean othersServeKafka() {
-        return image().brokers().stream()
-                .anyMatch(
-                        other ->
-                                other.brokerId() != config.nodeId()
-                                        && other.kafkaAddress().isPresent());
     }
 
     /** Returns the address on which the API listens. */
@@ -467,14 +424,7 @@ public final class Node implements AutoCloseable {
      */
     public void stop() {
         // First, because this node may be the only one that can store groups and records.
-        kafka.ifPresent(
-                port -> {
-                    if (othersServeKafka()) {
-                        port.handOverGroups();
-                    } else {
-                        port.close();
-                    }
-                });
+        kafka.ifPresent(NodeKafka::beginStop);
         boolean newController = controller.map(each -> each.handOver().join()).orElse(false);
         broker.ifPresent(
                 each -> {
@@ -482,14 +432,10 @@ public final class Node implements AutoCloseable {
                     if (newController) {
                         each.reachController().join(); // before writes pause for its decision
                     }
-                    each.stopSteps(this::endKafka, api::close).forEach(step -> step.get().join());
+                    each.stopSteps(() -> kafka.ifPresent(NodeKafka::finishStop), api::close)
+                            .forEach(step -> step.get().join());
                 });
         close();
-    }
-
-    private void endKafka() {
-        kafka.ifPresent(KafkaPort::awaitSilentProducers);
-        kafka.ifPresent(KafkaPort::close);
     }
 
     /** Stops the node without handing over leaderships and without the mark of a clean stop. */

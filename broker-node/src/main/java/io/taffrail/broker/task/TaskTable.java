@@ -6,20 +6,17 @@ import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.broker.task.StoredTask.State;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * Open tasks of a queue. Every change goes through this class, which keeps each task in the one
- * list for the thing that it waits for.
+ * list for the thing that it waits for ({@link TaskLists}).
  */
 final class TaskTable {
     /** Memory that the records of tasks behind their keys leave for all other records. */
@@ -28,14 +25,7 @@ final class TaskTable {
     private final QueueMemory.Accounts memory;
     private final Workers workers;
     private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
-    private final NavigableSet<Task> sleeping =
-            new TreeSet<>(
-                    Comparator.<Task>comparingLong(task -> task.dueMs)
-                            .thenComparingLong(task -> task.offset)
-                            .thenComparing(task -> task.lane.partition));
-    private final Set<Task> ready = new LinkedHashSet<>();
-    private final Set<Task> readySuspects = new LinkedHashSet<>();
-    private final Set<Task> toBury = new LinkedHashSet<>();
+    private final TaskLists lists = new TaskLists();
     private final Set<Lane> changed = new LinkedHashSet<>();
     private QueueSettings settings;
     private long dead;
@@ -72,9 +62,7 @@ final class TaskTable {
     /** Moves to a time of the wall clock, and wakes the tasks that are due then (Q9). */
     void at(long nowWallMs) {
         wallMs = nowWallMs;
-        while (!sleeping.isEmpty() && sleeping.first().dueMs <= wallMs) {
-            list(sleeping.first());
-        }
+        lists.wake(wallMs);
     }
 
     long wallMs() {
@@ -243,28 +231,27 @@ final class TaskTable {
 
     /** Returns the next task whose record is in memory, or null. A worker gets one suspect (Q6). */
     Task nextFor(Worker worker) {
-        Set<Task> from = worker.suspects == 0 && !readySuspects.isEmpty() ? readySuspects : ready;
-        return from.isEmpty() ? null : from.iterator().next();
+        return lists.nextReady(worker.suspects == 0);
     }
 
     /** Returns the number of tasks that any worker could get now. */
     int readyCount() {
-        return ready.size();
+        return lists.readyCount();
     }
 
     /** Returns whether the task that was opened last is ready for its first attempt. */
     boolean hasReadyNewTask() {
-        return newest != null && newest.grant.equals(Grant.NONE) && ready.contains(newest);
+        return newest != null && newest.grant.equals(Grant.NONE) && lists.isReady(newest);
     }
 
     /** Returns whether another task is ready too, or has begun since this one's last attempt. */
     boolean hasWorkBeside(Task task) {
-        return ready.size() + readySuspects.size() > 1
+        return lists.readyCount() + lists.readySuspectCount() > 1
                 || (newest != null && newest.firstGrant.isAfter(task.grant));
     }
 
     int readySuspectCount() {
-        return readySuspects.size();
+        return lists.readySuspectCount();
     }
 
     /** Begins an attempt (Q2). */
@@ -298,7 +285,7 @@ final class TaskTable {
 
     /** Takes a task out of its list and from its worker, and drops its record. */
     private void detach(Task task) {
-        unlist(task);
+        TaskLists.remove(task);
         keep(task, null);
         task.inTransit = false;
         if (task.state == State.HELD) {
@@ -421,8 +408,8 @@ final class TaskTable {
      */
     List<DeadLetter> takeDeadLetters(long maxBytes) {
         List<DeadLetter> letters = new ArrayList<>();
-        for (long bytes = 0; bytes < maxBytes && !toBury.isEmpty(); ) {
-            Task task = toBury.iterator().next();
+        for (long bytes = 0; bytes < maxBytes && lists.hasDeadLetter(); ) {
+            Task task = lists.nextDeadLetter();
             letters.add(new DeadLetter(task.id(), task.record, task.attempts, task.error));
             bytes += task.record.heapBytes();
             detach(task);
@@ -477,39 +464,7 @@ final class TaskTable {
         task.record = record;
     }
 
-    // Lists
-
     private void list(Task task) {
-        unlist(task);
-        task.list = listOf(task);
-        if (task.list != null) {
-            task.list.add(task);
-        }
-    }
-
-    private static void unlist(Task task) {
-        if (task.list != null) {
-            task.list.remove(task);
-            task.list = null;
-        }
-    }
-
-    private Set<Task> listOf(Task task) {
-        if (task.state == State.HELD) {
-            return task.inTransit && task.record == null ? task.lane.needed : null;
-        }
-        if (task.state == State.DYING ? task.inTransit : task.before != null) {
-            return null;
-        }
-        if (task.dueMs > wallMs) {
-            return sleeping;
-        }
-        if (task.state == State.DYING) {
-            return task.record == null ? task.lane.needed : toBury;
-        }
-        if (task.record == null) {
-            return task.lane.unloaded;
-        }
-        return task.isSuspect() ? readySuspects : ready;
+        lists.place(task, wallMs);
     }
 }

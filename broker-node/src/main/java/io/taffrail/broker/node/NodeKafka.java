@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.node;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.taffrail.api.HealthKind;
+import io.taffrail.broker.admin.KafkaBatchLimit;
+import io.taffrail.broker.config.KafkaConfig;
+import io.taffrail.broker.config.NodeConfig;
+import io.taffrail.broker.security.NodeSecurity;
+import io.taffrail.model.HostPort;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Optional;
+
+/**
+ * Kafka's port as a part of a node: its start, its notices in health, and its steps in a clean
+ * stop. For the threads that start and stop the node.
+ */
+final class NodeKafka implements AutoCloseable {
+    private final KafkaPort port;
+    private final NodeConfig config;
+    private final Broker broker;
+
+    private NodeKafka(KafkaPort port, NodeConfig config, Broker broker) {
+        this.port = port;
+        this.config = config;
+        this.broker = broker;
+    }
+
+    /** Listens on kafka.listen, which must be set, in front of the node's API at {@code api}. */
+    static NodeKafka start(
+            KafkaPort.Starter starter,
+            NodeConfig config,
+            Broker broker,
+            HostPort api,
+            Optional<NodeSecurity> security,
+            PrometheusMeterRegistry registry)
+            throws IOException {
+        KafkaConfig wanted = config.listen().kafka().orElseThrow();
+        KafkaPort.Site site =
+                new KafkaPort.Site(
+                        config.nodeId(),
+                        reachable(api),
+                        wanted.listen(),
+                        wanted.advertised(),
+                        wanted.createsTopics(),
+                        security.filter(secured -> !secured.config().acceptsPlaintext())
+                                .map(secured -> secured::shown),
+                        config.limits().memory().kafkaBytes(),
+                        broker::hasJoined,
+                        registry);
+        NodeKafka kafka = new NodeKafka(starter.start(site), config, broker);
+        kafka.addNotices();
+        return kafka;
+    }
+
+    private static HostPort reachable(HostPort api) throws IOException {
+        return InetAddress.getByName(api.host()).isAnyLocalAddress()
+                ? new HostPort(InetAddress.getLoopbackAddress().getHostAddress(), api.port())
+                : api;
+    }
+
+    private void addNotices() {
+        HealthKind kind = HealthKind.KAFKA_BATCH_UNREADABLE;
+        broker.addNotices(
+                () ->
+                        port.unreadableBatches().stream()
+                                .map(found -> kind.problem(found.summary(), found.advice()))
+                                .toList());
+        broker.addNotices(
+                () ->
+                        KafkaBatchLimit.notices(
+                                broker.image(),
+                                config.topics().defaults(),
+                                config.nodeId(),
+                                port.maxBatchBytes()));
+    }
+
+    /** Hands over the groups, or closes the port if no other broker could take them. */
+    void beginStop() {
+        if (othersServeKafka()) {
+            port.handOverGroups();
+        } else {
+            port.close();
+        }
+    }
+
+    private boolean othersServeKafka() {
+        return broker.image().brokers().stream()
+                .anyMatch(
+                        other ->
+                                other.brokerId() != config.nodeId()
+                                        && other.kafkaAddress().isPresent());
+    }
+
+    /** Closes the port once its producers have gone to other brokers. */
+    void finishStop() {
+        port.awaitSilentProducers();
+        port.close();
+    }
+
+    @Override
+    public void close() {
+        port.close();
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.task.StoredTask.State;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Lists of a queue's tasks by the thing that they wait for: their time, a worker, or the dead
+ * topic. Those that wait for their record are listed in their lane. Owned by the {@link TaskTable}.
+ */
+final class TaskLists {
+    private final NavigableSet<Task> sleeping =
+            new TreeSet<>(
+                    Comparator.<Task>comparingLong(task -> task.dueMs)
+                            .thenComparingLong(task -> task.offset)
+                            .thenComparing(task -> task.lane.partition));
+    private final Set<Task> ready = new LinkedHashSet<>();
+    private final Set<Task> readySuspects = new LinkedHashSet<>();
+    private final Set<Task> toBury = new LinkedHashSet<>();
+
+    /** Moves a task to the list that its state calls for, or out of all lists. */
+    void place(Task task, long wallMs) {
+        remove(task);
+        task.list = listOf(task, wallMs);
+        if (task.list != null) {
+            task.list.add(task);
+        }
+    }
+
+    static void remove(Task task) {
+        if (task.list != null) {
+            task.list.remove(task);
+            task.list = null;
+        }
+    }
+
+    private Set<Task> listOf(Task task, long wallMs) {
+        if (task.state == State.HELD) {
+            return task.inTransit && task.record == null ? task.lane.needed : null;
+        }
+        if (task.state == State.DYING ? task.inTransit : task.before != null) {
+            return null;
+        }
+        if (task.dueMs > wallMs) {
+            return sleeping;
+        }
+        if (task.state == State.DYING) {
+            return task.record == null ? task.lane.needed : toBury;
+        }
+        if (task.record == null) {
+            return task.lane.unloaded;
+        }
+        return task.isSuspect() ? readySuspects : ready;
+    }
+
+    /** Moves on the tasks that are due at this time. */
+    void wake(long wallMs) {
+        while (!sleeping.isEmpty() && sleeping.first().dueMs <= wallMs) {
+            place(sleeping.first(), wallMs);
+        }
+    }
+
+    /** Returns the next task for a worker, or null. Suspects come first, if it may take one. */
+    Task nextReady(boolean takesSuspect) {
+        Set<Task> from = takesSuspect && !readySuspects.isEmpty() ? readySuspects : ready;
+        return from.isEmpty() ? null : from.iterator().next();
+    }
+
+    boolean isReady(Task task) {
+        return ready.contains(task);
+    }
+
+    int readyCount() {
+        return ready.size();
+    }
+
+    int readySuspectCount() {
+        return readySuspects.size();
+    }
+
+    boolean hasDeadLetter() {
+        return !toBury.isEmpty();
+    }
+
+    Task nextDeadLetter() {
+        return toBury.iterator().next();
+    }
+}
