@@ -45,6 +45,18 @@ final class AuditedTrust extends X509ExtendedTrustManager {
                 .findFirst();
     }
 
+    private interface Check {
+        void run() throws CertificateException;
+    }
+
+    private static void audit(X509Certificate[] chain, Check check) throws CertificateException {
+        try {
+            check.run();
+        } catch (CertificateException e) {
+            throw noted(e, chain[0]);
+        }
+    }
+
     /**
      * Adds the note without wrapping the exception, whose type chooses the TLS alert for the
      * client.
@@ -69,31 +81,19 @@ final class AuditedTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type)
             throws CertificateException {
-        try {
-            trust.checkClientTrusted(chain, type);
-        } catch (CertificateException e) {
-            throw noted(e, chain[0]);
-        }
+        audit(chain, () -> trust.checkClientTrusted(chain, type));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
             throws CertificateException {
-        try {
-            trust.checkClientTrusted(chain, type, socket);
-        } catch (CertificateException e) {
-            throw noted(e, chain[0]);
-        }
+        audit(chain, () -> trust.checkClientTrusted(chain, type, socket));
     }
 
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
             throws CertificateException {
-        try {
-            trust.checkClientTrusted(chain, type, engine);
-        } catch (CertificateException e) {
-            throw noted(e, chain[0]);
-        }
+        audit(chain, () -> trust.checkClientTrusted(chain, type, engine));
     }
 
     @Override

@@ -32,14 +32,7 @@ import org.junit.jupiter.api.Test;
 final class TierBackupTest {
     private static final String TOPIC = SimCluster.TOPIC;
     private final SimCluster cluster =
-            new SimCluster(
-                    1,
-                    SimOptions.ALONE.withTier(
-                            new TierOptions(
-                                    TierOptions.Retention.UNLIMITED,
-                                    false,
-                                    TierOptions.Ending.DELETION,
-                                    TierBug.NONE)));
+            new SimCluster(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
     private final SimBroker broker = cluster.brokers().get(0);
     private final SimBucket bucket = cluster.tiers().bucket();
     private SimulatedStore backup;

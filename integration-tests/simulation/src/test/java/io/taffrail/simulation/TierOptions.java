@@ -14,6 +14,10 @@ record TierOptions(Retention retention, boolean lossy, Ending ending, TierBug bu
     static final long RETENTION_BYTES = 8 << 10;
     static final long RETENTION_MS = 6_000;
 
+    /** Options without retention, losses and bugs. */
+    static final TierOptions PLAIN =
+            new TierOptions(Retention.UNLIMITED, false, Ending.DELETION, TierBug.NONE);
+
     enum Retention {
         UNLIMITED,
         BYTES,

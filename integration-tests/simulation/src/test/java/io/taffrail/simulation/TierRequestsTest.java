@@ -22,14 +22,7 @@ final class TierRequestsTest {
     private static final Duration ROUND = Duration.ofSeconds(10);
 
     private final SimCluster cluster =
-            new SimCluster(
-                    1,
-                    SimOptions.ALONE.withTier(
-                            new TierOptions(
-                                    TierOptions.Retention.UNLIMITED,
-                                    false,
-                                    TierOptions.Ending.DELETION,
-                                    TierBug.NONE)));
+            new SimCluster(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
     private final SimBroker broker = cluster.brokers().get(0);
     private final SimBucket bucket = cluster.tiers().bucket();
     private final SimHistory history = new SimHistory(partition -> Long.MAX_VALUE);

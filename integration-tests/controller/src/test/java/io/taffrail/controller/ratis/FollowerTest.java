@@ -67,10 +67,7 @@ class FollowerTest {
     @Test
     void acknowledgesOnlyWhatItHolds() throws Exception {
         try (RaftMember member = follower()) {
-            ManagedChannel channel =
-                    NettyChannelBuilder.forTarget(member.members().get(0).raftAddress())
-                            .usePlaintext()
-                            .build();
+            ManagedChannel channel = channelTo(member);
             try {
                 StreamObserver<AppendEntriesRequestProto> stream =
                         RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(into(replies));
@@ -99,10 +96,7 @@ class FollowerTest {
     @Test
     void lateAndRepeatedSnapshotsLeaveTheMembersAlone() throws Exception {
         try (RaftMember member = follower()) {
-            ManagedChannel channel =
-                    NettyChannelBuilder.forTarget(member.members().get(0).raftAddress())
-                            .usePlaintext()
-                            .build();
+            ManagedChannel channel = channelTo(member);
             try {
                 var stream =
                         RaftServerProtocolServiceGrpc.newStub(channel).appendEntries(into(replies));
@@ -132,6 +126,12 @@ class FollowerTest {
                 channel.shutdownNow();
             }
         }
+    }
+
+    private static ManagedChannel channelTo(RaftMember member) {
+        return NettyChannelBuilder.forTarget(member.members().get(0).raftAddress())
+                .usePlaintext()
+                .build();
     }
 
     private static InstallSnapshotResult install(
