@@ -53,7 +53,9 @@ public interface TransactionalProducer extends AutoCloseable {
     void send(ProducerRecord record);
 
     /**
-     * Commits the transaction, and waits for the outcome.
+     * Commits the transaction, and waits for the outcome. Like {@link GroupConsumer#commit()}, a
+     * transaction with polled records first waits for the earlier records of the client's other
+     * producers, and fails if one of them has failed unseen.
      *
      * @throws TaffrailException with TRANSACTION_ABORTED if another attempt may succeed, or with a
      *     reason that would fail it too, such as UNKNOWN_TOPIC. If {@link

@@ -146,14 +146,18 @@ final class GroupCommits {
         if (all.isEmpty() && !membership.isReleasing()) {
             return CompletableFuture.completedFuture(null);
         }
+        return afterOutputs().thenCompose(unused -> send(all));
+    }
+
+    /** Waits for the client's earlier records, at most for the request timeout. */
+    CompletableFuture<Void> afterOutputs() {
         return membership
                 .afterOutputs()
                 .orTimeout(connection.settings().requestTimeout().toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionallyCompose(
                         why ->
                                 CompletableFuture.failedFuture(
-                                        why instanceof TimeoutException ? lateOutputs() : why))
-                .thenCompose(unused -> send(all));
+                                        why instanceof TimeoutException ? lateOutputs() : why));
     }
 
     private TaffrailException lateOutputs() {

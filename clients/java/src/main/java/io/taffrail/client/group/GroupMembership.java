@@ -570,6 +570,11 @@ final class GroupMembership {
         }
     }
 
+    /** Notes that the application has finished input whose positions a transaction will store. */
+    void markOutputs() {
+        outputs.mark();
+    }
+
     /**
      * Completes when the processed positions may be stored. Fails if an output has failed unseen.
      */

@@ -401,7 +401,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         membership.releaseAll(); // earlier polls are not part of a transaction
         transactions =
                 Optional.of(
-                        new TransactionInput(membership, () -> transactions = Optional.empty()));
+                        new TransactionInput(
+                                membership, commits, () -> transactions = Optional.empty()));
         return transactions.get();
     }
 

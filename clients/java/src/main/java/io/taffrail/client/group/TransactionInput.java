@@ -11,11 +11,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** Records that a group consumer has returned since the last transaction (T6). Thread-safe. */
 public final class TransactionInput {
     private final GroupMembership membership;
+    private final GroupCommits commits;
     private final Runnable onDetach;
 
     /** Spans under earlier grants stay, so that the coordinator aborts their transaction. */
@@ -41,8 +43,9 @@ public final class TransactionInput {
         }
     }
 
-    TransactionInput(GroupMembership membership, Runnable onDetach) {
+    TransactionInput(GroupMembership membership, GroupCommits commits, Runnable onDetach) {
         this.membership = membership;
+        this.commits = commits;
         this.onDetach = onDetach;
     }
 
@@ -71,6 +74,15 @@ public final class TransactionInput {
         spans.forEach(span -> taken.put(span.to.partition(), span.to));
         polled.clear();
         return spans;
+    }
+
+    /**
+     * Completes when the records that the client has sent outside of transactions are stored. Fails
+     * if one has failed unseen, and then the consumer's polls fail too.
+     */
+    public CompletableFuture<Void> afterOutputs() {
+        membership.markOutputs();
+        return commits.afterOutputs();
     }
 
     /** Called after the commit. Only now may the member release these records' partitions. */

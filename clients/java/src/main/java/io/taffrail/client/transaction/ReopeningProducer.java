@@ -83,8 +83,13 @@ public final class ReopeningProducer implements TransactionalProducer {
         }
         WriterSession open = session(); // first, so that a failure loses no position
         List<TransactionInput.Span> polled = input.map(TransactionInput::take).orElse(List.of());
+        // A record's callback would wait for itself.
+        boolean waits = !polled.isEmpty() && !connection.outputs().isInCallback();
         return open.commit(
                 polled.stream().map(TransactionInput.Span::toProto).toList(),
+                waits
+                        ? input.orElseThrow().afterOutputs()
+                        : CompletableFuture.completedFuture(null),
                 () -> input.ifPresent(consumer -> consumer.committed(polled)));
     }
 

@@ -67,9 +67,11 @@ final class WriterSession {
     /**
      * Commits after the earlier transactions.
      *
+     * @param outputs completes when the positions may be stored. If it fails, so does the commit.
      * @param onCommitted called before the future completes
      */
-    CompletableFuture<Void> commit(List<GroupPosition> positions, Runnable onCommitted) {
+    CompletableFuture<Void> commit(
+            List<GroupPosition> positions, CompletableFuture<Void> outputs, Runnable onCommitted) {
         TransactRequest.Builder request =
                 TransactRequest.newBuilder().setNumber(number).addAllPositions(positions);
         Metadata trace = small.trace();
@@ -81,6 +83,7 @@ final class WriterSession {
         lastCommit =
                 lastCommit
                         .thenCompose(earlier -> stored)
+                        .thenCompose(own -> outputs)
                         .exceptionallyCompose(
                                 thrown ->
                                         CompletableFuture.failedFuture(
