@@ -36,7 +36,7 @@ public final class Outputs {
      * Record that has failed.
      *
      * @param sentAt value of {@link #now} when it was sent
-     * @param isSeen returns whether the application has asked for its result
+     * @param isSeen returns whether the application has seen the failure
      */
     public record Failed(
             String topic,

@@ -7,12 +7,17 @@ import io.taffrail.client.connection.HandlerCall;
 import io.taffrail.client.connection.Outputs;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
+import java.util.function.Supplier;
 
-/** Future of a record's position. It notes whether the application has asked for the result. */
+/**
+ * Future of a record's position. It notes whether the application has seen its failure, or has
+ * added a stage that will get it. A question that comes before the failure does not count.
+ */
 final class Delivery extends CompletableFuture<RecordMetadata> {
     private final long timestampMs;
     private final int bufferedBytes;
@@ -21,7 +26,7 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
     private final long sentAt = Outputs.now();
     private final HandlerCall sender = HandlerCall.current();
     private int ownStages;
-    private volatile boolean asked;
+    private boolean seen;
 
     /**
      * Creates a future for a record.
@@ -44,60 +49,99 @@ final class Delivery extends CompletableFuture<RecordMetadata> {
     @Override
     public RecordMetadata join() {
         requireMayWait();
-        return super.join();
+        try {
+            return super.join();
+        } catch (CompletionException e) {
+            noteSeen();
+            throw e;
+        }
     }
 
     @Override
     public RecordMetadata get() throws InterruptedException, ExecutionException {
         requireMayWait();
-        return super.get();
+        try {
+            return super.get();
+        } catch (ExecutionException e) {
+            noteSeen();
+            throw e;
+        }
     }
 
     @Override
     public RecordMetadata get(long timeout, TimeUnit unit)
             throws InterruptedException, ExecutionException, TimeoutException {
-        asked = true;
-        return super.get(timeout, unit);
+        try {
+            return super.get(timeout, unit);
+        } catch (ExecutionException e) {
+            noteSeen();
+            throw e;
+        }
     }
 
     @Override
     public RecordMetadata getNow(RecordMetadata absent) {
-        asked = true;
-        return super.getNow(absent);
+        return isDone() ? join() : absent;
     }
 
     @Override
     public boolean isCompletedExceptionally() {
-        asked = true;
-        return super.isCompletedExceptionally();
+        boolean hasFailed = super.isCompletedExceptionally();
+        if (hasFailed) {
+            noteSeen();
+        }
+        return hasFailed;
     }
 
     /** Called for each dependent stage, except those of {@code allOf} and {@code anyOf}. */
     @Override
     public <U> CompletableFuture<U> newIncompleteFuture() {
-        asked = true;
+        noteSeen();
         return super.newIncompleteFuture();
     }
 
-    /** Adds an action of the client itself, which shows the application nothing. */
-    synchronized void onDone(BiConsumer<RecordMetadata, Throwable> action) {
+    @Override
+    public CompletableFuture<RecordMetadata> orTimeout(long timeout, TimeUnit unit) {
+        return addOwnStage(() -> super.orTimeout(timeout, unit));
+    }
+
+    @Override
+    public CompletableFuture<RecordMetadata> completeOnTimeout(
+            RecordMetadata value, long timeout, TimeUnit unit) {
+        return addOwnStage(() -> super.completeOnTimeout(value, timeout, unit));
+    }
+
+    /** Adds an action of the client itself. */
+    void onDone(BiConsumer<RecordMetadata, Throwable> action) {
+        var unused = addOwnStage(() -> whenComplete(action));
+    }
+
+    /** Adds one stage that shows the application nothing. */
+    private synchronized CompletableFuture<RecordMetadata> addOwnStage(
+            Supplier<CompletableFuture<RecordMetadata>> adding) {
+        boolean wasSeen = seen;
+        CompletableFuture<RecordMetadata> result = adding.get();
         ownStages++;
-        var unused = whenComplete(action);
-        asked = false;
+        seen = wasSeen;
+        return result;
     }
 
     /** Describes a failure. Call it before the completion, which removes the dependent stages. */
     synchronized Outputs.Failed failure(String topic, TaffrailException why) {
+        // Threads that wait in join or get are dependents too.
         boolean hasStages = getNumberOfDependents() > ownStages;
-        return new Outputs.Failed(topic, why, sentAt, sender, () -> hasStages || isAsked());
+        return new Outputs.Failed(topic, why, sentAt, sender, () -> hasStages || isSeen());
     }
 
-    private synchronized boolean isAsked() {
-        return asked;
+    private synchronized void noteSeen() {
+        seen = true;
+    }
+
+    private synchronized boolean isSeen() {
+        return seen;
     }
 
     private void requireMayWait() {
-        asked = true;
         if (!isDone()) {
             turn.requireOtherThread("wait for another record");
         }
