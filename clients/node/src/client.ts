@@ -96,7 +96,7 @@ export class Client implements AsyncDisposable {
 
   /**
    * Stores a copy of a record once, in the order of the calls. Concurrent calls share batches.
-   * A signal ends the wait, but a buffered record is still sent.
+   * A signal ends the wait, but a buffered record is still sent. One that waits for its topic or for room fails.
    */
   send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
     try {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Rule that an input is finished only after the records that were sent before are stored.
+import { inspect } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
 import { asFailure, TaffrailError } from "./errors.js";
 import type { ConsumeRequestSchema } from "./generated/taffrail/v1/group_service_pb.js";
@@ -14,6 +15,14 @@ export interface Outputs {
   loss(): TaffrailError | undefined;
 }
 
+/** Value of Node's option `--unhandled-rejections`. The last one counts. */
+const REJECTION_MODE = [
+  ...[process.env.NODE_OPTIONS, ...process.execArgv]
+    .join(" ")
+    .matchAll(/--unhandled[-_]rejections[= "]+([\w-]+)/g),
+].at(-1)?.[1];
+const NEVER_THROWS = ["warn", "warn-with-error-code", "none"].includes(REJECTION_MODE ?? "");
+
 /**
  * Finder of failed records whose promise has no handler. By default, Node then ends the process. But many
  * programs only log such errors, and would go on to commit.
@@ -24,33 +33,64 @@ export class UnhandledFailures {
   reported?: Promise<void>;
   /** True once `close` handles rejections itself, so that Node reports none. */
   isBlind = false;
-  readonly #topics = new Map<string, string>(); // by the message of the error
+  /** Actions for the case that Node reports a rejection, by its `keyOf`. */
+  readonly #expected = new Map<string, (() => void)[]>();
 
   /** Called in the turn in which records are rejected. */
   expect(topic: string, error: unknown): void {
-    if (error instanceof Error) this.#topics.set(error.message, topic);
-    if (this.isBlind) this.#note(error);
+    if (this.isBlind) this.#lose(topic, error);
+    this.#ifUnhandled(error, () => this.#lose(topic, error));
+  }
+
+  /** Called in the turn in which a signal rejects the promise of a record. That record may still be stored. */
+  expectAbort(topic: string, reason: unknown, stored: Promise<unknown>): void {
+    this.#ifUnhandled(reason, () => void stored.catch((error) => this.#lose(topic, error)));
+  }
+
+  #ifUnhandled(reason: unknown, action: () => void): void {
+    const actions = this.#expected.get(keyOf(reason)) ?? [];
+    actions.push(action);
+    this.#expected.set(keyOf(reason), actions);
     this.reported ??= this.#listen();
   }
 
   async #listen(): Promise<void> {
-    const note = this.#note.bind(this);
+    const note = (thrown: unknown): void =>
+      this.#expected
+        .get(keyOf(thrown))
+        ?.splice(0)
+        .forEach((action) => action());
+    const isFirst = process.listenerCount("unhandledRejection") === 0;
+    const onRejection = (reason: unknown): void => {
+      note(reason);
+      if (isFirst && REJECTION_MODE === "warn-with-error-code") warnWithErrorCode(reason);
+    };
     // The first listener for rejections would keep Node from ending the process.
-    if (process.listenerCount("unhandledRejection") > 0) process.on("unhandledRejection", note);
+    if (!isFirst || NEVER_THROWS) process.on("unhandledRejection", onRejection);
     process.on("uncaughtExceptionMonitor", note);
     await new Promise(setImmediate);
-    process.off("unhandledRejection", note).off("uncaughtExceptionMonitor", note);
-    this.#topics.clear();
+    process.off("unhandledRejection", onRejection).off("uncaughtExceptionMonitor", note);
+    this.#expected.clear();
     this.reported = undefined;
   }
 
-  #note(thrown: unknown): void {
-    if (!(thrown instanceof Error) || !this.#topics.has(thrown.message)) return;
+  #lose(topic: string, thrown: unknown): void {
     const error = asFailure(thrown);
-    const failed = `records for topic ${this.#topics.get(thrown.message)} have failed`;
-    const message = `${failed}, so the input that came before them is not committed and will be repeated: ${error.details}`;
+    const message = `records for topic ${topic} have failed, so the input that came before them is not committed and will be repeated: ${error.details}`;
     this.latest = new TaffrailError(message, error.code, error.reason, error.metadata, error.maybeStored);
   }
+}
+
+/** Returns one key for all reasons that are no errors, because Node replaces those before it throws them. */
+function keyOf(reason: unknown): string {
+  const isOwn = reason instanceof Error && (reason as { code?: unknown }).code !== "ERR_UNHANDLED_REJECTION";
+  return isOwn ? reason.message : "";
+}
+
+/** Does what Node does in this mode if there is no listener. */
+function warnWithErrorCode(reason: unknown): void {
+  process.emitWarning(inspect(reason), "UnhandledPromiseRejectionWarning");
+  process.exitCode = 1;
 }
 
 function finishesInput({ commits, released, seek }: Request): boolean {

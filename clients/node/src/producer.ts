@@ -15,7 +15,7 @@ import type { Stored } from "./records.js";
 import type { Batch, Topic } from "./slots.js";
 import type { ClientStats } from "./stats.js";
 import { Streams } from "./streams.js";
-import { unlessAborted } from "./waiting.js";
+import { onAbort, unlessAborted } from "./waiting.js";
 
 const TURN_MS = 20; // after which a loop of sends gives way to the event loop
 const LONG_LINGER_MS = 1_000;
@@ -53,12 +53,12 @@ export class Producer {
   }
 
   send(name: string, record: Prepared, partition?: number, signal?: AbortSignal): Promise<Stored> {
-    this.#requireOpen(signal);
+    this.#requireOpen(name, signal);
     const topic = this.#admission.pass(name, record.size, partition);
     if (!topic) return this.#sendLater(name, copied(record), partition, signal);
     const batch = this.#outbox.add(topic, record, partition, now);
     if (batch.count === 1) this.#pumpSoon();
-    return this.#outcome(storedAt(batch.stored, batch.count - 1), signal);
+    return this.#outcome(name, storedAt(batch.stored, batch.count - 1), signal);
   }
 
   #sendLater(name: string, record: Prepared, partition?: number, signal?: AbortSignal): Promise<Stored> {
@@ -92,34 +92,42 @@ export class Producer {
     return this.#enqueue(name, { count: 1, size: payload.records.length, add });
   }
 
-  #requireOpen(signal?: AbortSignal): void {
-    signal?.throwIfAborted();
-    if (!this.#accepting) throw closed();
+  #requireOpen(name: string, signal?: AbortSignal): void {
+    if (this.#accepting && !signal?.aborted) return;
+    const error: unknown = signal?.aborted ? signal.reason : closed();
+    this.#unhandled.expect(name, error); // within a span, it does not reach `refuse`
+    throw error;
   }
 
   #enqueue(name: string, entry: Entry, signal?: AbortSignal): Promise<Stored> {
-    this.#requireOpen(signal);
+    this.#requireOpen(name, signal);
     this.#keepTime();
     this.#pumpSoon();
     const stored = this.#admission.enqueue(name, entry, signal);
-    const given = this.#outcome(stored, signal);
+    const given = this.#outcome(name, stored, signal);
     if (!signal) this.#given.set(stored, given);
+    else stored.catch((error) => error === signal.reason && this.#count(name, entry.count, withdrawn()));
     return given;
   }
 
-  #outcome(stored: Promise<Stored>, signal?: AbortSignal): Promise<Stored> {
+  #outcome(name: string, stored: Promise<Stored>, signal?: AbortSignal): Promise<Stored> {
     // A copy, so that one handler's `flush` does not handle the rejection of another's waiting record. All
     // records take this step, which keeps their order.
     if (!signal) return this.#hasOutputs ? stored.then() : stored;
-    stored.catch((error) => {
+    const forget = onAbort(signal, () => this.#unhandled.expectAbort(name, signal.reason, stored));
+    stored.then(forget, (error) => {
+      forget();
       if (signal.aborted && error !== signal.reason) this.unreported ??= asFailure(error);
     });
     return unlessAborted(stored, signal);
   }
 
   #dropped(topic: string, count: number, error: TaffrailError): void {
-    const { reason, message, maybeStored } = error;
     this.#unhandled.expect(topic, error);
+    this.#count(topic, count, error);
+  }
+
+  #count(topic: string, count: number, { reason, message, maybeStored }: TaffrailError): void {
     this.#failed += count;
     this.connection.lastError = message;
     const which = `records for topic ${topic}${maybeStored ? ", which may be stored" : ""}`;
@@ -300,6 +308,13 @@ export class Producer {
       this.#pump();
     }, 250);
   }
+}
+
+function withdrawn(): TaffrailError {
+  return new TaffrailError(
+    "the signal was aborted while they waited for their topic or for room",
+    "CANCELLED",
+  );
 }
 
 /** A function of its own, so that the promise does not keep the record. */

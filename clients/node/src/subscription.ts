@@ -162,6 +162,13 @@ export class Subscription {
     if (this.error) throw this.error;
   }
 
+  /** Waits for the records that the client has sent so far. Rejects if one has failed unseen. */
+  async outputsStored(): Promise<void> {
+    await this.outputs.settled();
+    const loss = this.outputs.loss();
+    if (loss) throw loss;
+  }
+
   /** Waits until the group has stored the positions. Resolves with false if a partition is lost first. */
   async stored(wanted: Wanted): Promise<boolean> {
     const missing = (): Wanted => wanted.filter(([each, to]) => isAfter(to, each.stored));

@@ -55,7 +55,10 @@ export class Transformer {
     return Transaction.run(
       subscription.log,
       (transaction) => calls.run((records) => this.handler(transaction, records), input),
-      (output) => this.#succeeds(this.writer.commit(output, [chunk.span()], memberId), warning),
+      async (output) => {
+        await subscription.outputsStored(); // the handler may also have used the client's `send`
+        return this.#succeeds(this.writer.commit(output, [chunk.span()], memberId), warning);
+      },
     );
   }
 

@@ -69,6 +69,70 @@ for (const [name, body] of [
   });
 }
 
+for (const [mode, exitCode] of [
+  ["warn", 0],
+  ["none", 0],
+  ["warn-with-error-code", 1],
+]) {
+  test(`--unhandled-rejections=${mode} does not hide a failed output`, options, async (t) => {
+    const { topic, out, committed } = await withOutput(t);
+    const loop = `const client = await connect("${node}");
+      const consumer = client.consume("${topic}", { group: "${topic}" });
+      await consumer.process(() => { void client.send("${out}", { value: "no key" }); consumer.stop(); });
+      await client.close();`;
+    const { code = 0, stderr } = await program(loop, [`--unhandled-rejections=${mode}`]).catch((end) => end);
+    assert.deepEqual([await committed(), code], [0, exitCode]);
+    assert.match(stderr, /is not committed/);
+    assert.equal(stderr.includes("UnhandledPromiseRejectionWarning"), mode !== "none");
+  });
+}
+
+const send = (key) => `client.send(out, { key: ${key}, value: "v" }, { signal: stop.signal })`;
+const learn = `await client.send(out, { key: "k", value: "v" })`;
+const trace = `new (await import("@opentelemetry/sdk-trace-node")).NodeTracerProvider().register()`;
+
+for (const [name, body, expected, event = "unhandledRejection"] of [
+  ["withdraws its record", `${send('"k"')}; stop.abort()`, [0, 1]],
+  ["has a text as its reason", `${send('"k"')}; stop.abort("enough")`, [0, 1], "uncaughtException"],
+  ["is handled", `${send('"k"')}.catch(() => {}); stop.abort()`, [1, 1]],
+  ["precedes the record's failure", `${learn}; ${send("null")}; stop.abort()`, [0, 1]],
+  ["leaves its record to be stored", `${learn}; ${send('"k"')}; stop.abort()`, [1, 0]],
+  ["precedes a traced send", `${trace}; stop.abort(); ${send('"k"')}`, [0, 0]],
+]) {
+  const outcome = expected[0] ? "committed" : "not committed";
+  test(`the input is ${outcome} after an abort that ${name}`, options, async (t) => {
+    const { topic, out, committed } = await withOutput(t);
+    const { stdout } = await program(`
+      process.on("${event}", () => {});
+      const [client, out, stop] = [await connect("${node}"), "${out}", new AbortController()];
+      const consumer = client.consume("${topic}", { group: "${topic}" });
+      await consumer.process(async () => { ${body}; consumer.stop(); });
+      await client.close().catch(() => {});
+      console.log(client.stats().failed);`);
+    assert.deepEqual([await committed(), Number(stdout)], expected);
+  });
+}
+
+test("a transaction waits for the records that its handler has sent outside of it", options, async (t) => {
+  const { topic, out, committed } = await withOutput(t);
+  const loop = `client.consume("${topic}", { group: "${topic}" }).runTransactions(handle)`;
+  assert.match(await errorOf("unhandledRejection", out, loop), /is not committed/);
+  assert.equal(await committed(), 0);
+});
+
+test("a flush that throws does not hide the failures of finished inputs", options, async (t) => {
+  const { topic, out, committed } = await withOutput(t);
+  const loop = `(async () => {
+    await client.send("${out}", { key: "k", value: "v" });
+    for await (const { offset } of client.consume("${topic}", { group: "${topic}" })) {
+      handle();
+      if (offset === 2) await client.flush();
+    }
+  })()`;
+  assert.notEqual(await errorOf("unhandledRejection", out, loop), "");
+  assert.equal(await committed(), 0);
+});
+
 test("a task whose output has failed runs again", options, async (t) => {
   const { judge, topic, out } = await withOutput(t);
   await judge.createQueue(topic, topic);

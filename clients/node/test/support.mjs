@@ -19,8 +19,8 @@ export function runNode(parameters, cwd = import.meta.dirname) {
   return promisify(execFile)(process.execPath, parameters, { cwd, timeout: 120_000 });
 }
 
-export function program(code) {
-  return runNode(["--input-type=module", "-e", `import { connect } from "taffrail"; ${code}`]);
+export function program(code, flags = []) {
+  return runNode([...flags, "--input-type=module", "-e", `import { connect } from "taffrail"; ${code}`]);
 }
 
 /** Returns a client, and a topic with three records in its first partition. The group has the topic's name. */
