@@ -106,3 +106,13 @@ test("a test node that cannot be found says what to do", () =>
     program('process.env.TAFFRAIL = "./missing"; await (await import("taffrail/testing")).startNode();'),
     /Set TAFFRAIL/,
   ));
+
+test("createTopic takes a setting with a unit", { skip: !node }, async (t) => {
+  const { client, topic, log } = await scene(t);
+  const given = { partitions: 1, config: { "retention.ms": "7d" }, existOk: true };
+  await client.createTopic(`${topic}-week`, given);
+  await client.createTopic(`${topic}-week`, given);
+  const { configs } = await client.describeTopic(`${topic}-week`);
+  assert.equal(configs.find(({ name }) => name === "retention.ms").value, "604800000");
+  assert.deepEqual(log, []);
+});
