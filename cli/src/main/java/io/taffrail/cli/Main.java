@@ -33,6 +33,7 @@ import java.util.function.Supplier;
 import java.util.logging.LogManager;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParseResult;
 
 /** Entry point of the {@code taffrail} command. */
@@ -108,11 +109,25 @@ public final class Main {
         Map<String, Supplier<Object>> commands =
                 commands(streams, environment, new Connection(taffrail));
         CommandLine root = new CommandLine(taffrail);
-        if (args.length > 0 && commands.containsKey(args[0]) && !args[0].equals(COMPLETION)) {
-            return root.addSubcommand(commands.get(args[0]).get());
+        String name = firstWordAfterOptions(root, args);
+        if (commands.containsKey(name) && !name.equals(COMPLETION)) {
+            return root.addSubcommand(commands.get(name).get());
         }
         commands.values().forEach(command -> root.addSubcommand(command.get()));
         return root;
+    }
+
+    /** Returns the first argument after options such as {@code --bootstrap HOST}, or "". */
+    private static String firstWordAfterOptions(CommandLine root, String... args) {
+        for (int i = 0; i < args.length; ) {
+            String[] nameAndValue = args[i].split("=", 2);
+            OptionSpec option = root.getCommandSpec().optionsMap().get(nameAndValue[0]);
+            if (option == null || option.usageHelp()) {
+                return args[i];
+            }
+            i += nameAndValue.length == 2 ? 1 : 1 + option.arity().min();
+        }
+        return "";
     }
 
     /** Returns all commands by name, in the order of the help text. */

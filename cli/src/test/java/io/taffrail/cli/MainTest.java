@@ -15,9 +15,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine.Help.Ansi;
 
 class MainTest {
-    /** An option before the command makes the program describe all commands. */
     @Test
     void aCommandIsTheSameWithoutTheOthers() {
         String all = Cli.run("--help").out();
@@ -28,11 +28,21 @@ class MainTest {
                         .filter(name -> !name.isEmpty())
                         .toList();
         assertThat(names).contains("quickstart", "topic", "version").hasSizeGreaterThan(10);
+        var whole = Main.commandLine(Streams.ofProcess(), Map.of()).getSubcommands();
         for (String name : names) {
             assertThat(Cli.run(name, "--help").out())
-                    .isEqualTo(Cli.run("--bootstrap", "localhost:1", name, "--help").out())
+                    .isEqualTo(whole.get(name).getUsageMessage(Ansi.OFF))
                     .contains("taffrail " + name);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "--bootstrap a:1 ", "--stacktrace --profile=group "})
+    void onlyTheNamedCommandIsDescribed(String options) {
+        String[] args = (options + "topic list").split(" ", -1);
+
+        assertThat(Main.commandLine(Streams.ofProcess(), Map.of(), args).getSubcommands())
+                .containsOnlyKeys("topic");
     }
 
     @ParameterizedTest
