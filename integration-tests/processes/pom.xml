@@ -13,6 +13,10 @@
   <name>Taffrail: integration-tests</name>
   <description>Drivers of real node processes, the tests that use them, and the architecture test</description>
 
+  <properties>
+    <test.forks>2</test.forks> <!-- these tests often wait for a node -->
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
@@ -125,6 +129,7 @@
         <configuration>
           <systemPropertyVariables>
             <buf.version>${buf.version}</buf.version>
+            <build.start>${maven.build.timestamp}</build.start>
             <maven-dependency-plugin.version>${maven-dependency-plugin.version}</maven-dependency-plugin.version>
             <staticcheck.version>${staticcheck.version}</staticcheck.version>
             <taffrail.version>${project.version}</taffrail.version>
@@ -148,16 +153,29 @@
       </properties>
     </profile>
     <profile>
-      <!-- Most of these tests wait for one node. The suites that inject faults keep the machine to themselves. -->
-      <id>processes</id>
+      <!-- These tests bound the pauses of clients, so they keep the machine to themselves. -->
+      <id>faults</id>
       <activation>
         <property>
           <name>suite</name>
-          <value>processes</value>
+          <value>faults</value>
         </property>
       </activation>
       <properties>
-        <test.forks>2</test.forks>
+        <test.forks>1</test.forks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- So do the long ones. -->
+      <id>soak</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>soak</value>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>1</test.forks>
       </properties>
     </profile>
   </profiles>

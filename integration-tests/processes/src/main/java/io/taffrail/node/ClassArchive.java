@@ -13,12 +13,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -120,16 +118,14 @@ final class ClassArchive {
     /** Returns the archive, or empty if this Java cannot create one. */
     private static Optional<Path> archive(List<Path> jars, Path target) throws IOException {
         Path archive = target.resolve(PREFIX + fingerprint(jars) + ".jsa");
-        Path lock = target.resolve(PREFIX + "lock");
-        try (FileChannel channel =
-                FileChannel.open(lock, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            // Until the channel is closed, because several test processes may need the archive.
-            var unused = channel.lock();
-            if (!Files.exists(archive)) {
-                deleteEarlierOnes(target);
-                make(archive, jars, target);
-            }
-        }
+        ProcessLock.hold(
+                target.resolve(PREFIX + "lock"),
+                () -> {
+                    if (!Files.exists(archive)) {
+                        deleteEarlierOnes(target);
+                        make(archive, jars, target);
+                    }
+                });
         return Files.exists(archive) ? Optional.of(archive) : Optional.empty();
     }
 

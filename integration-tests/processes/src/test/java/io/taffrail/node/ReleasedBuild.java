@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
-import static java.nio.file.StandardOpenOption.CREATE;
-import static java.nio.file.StandardOpenOption.WRITE;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -45,14 +42,15 @@ public final class ReleasedBuild {
     /** Returns the source tree of a release, without compiling it. */
     public static synchronized Path sources(Release release)
             throws IOException, InterruptedException {
-        Path cache = Files.createDirectories(cache());
+        Path cache = cache(); // shared by all checkouts
         Path home = cache.resolve("released-" + release.commit());
-        try (FileChannel lock = FileChannel.open(cache.resolve("released.lock"), CREATE, WRITE)) {
-            var unused = lock.lock(); // until it is closed, because all checkouts share the cache
-            if (!Files.exists(home.resolve("pom.xml"))) {
-                extract(release.commit(), home);
-            }
-        }
+        ProcessLock.hold(
+                cache.resolve("released.lock"),
+                () -> {
+                    if (!Files.exists(home.resolve("pom.xml"))) {
+                        extract(release.commit(), home);
+                    }
+                });
         return home;
     }
 

@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.node.Command;
+import io.taffrail.node.ProcessLock;
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -35,13 +34,8 @@ public final class Python {
 
     /** Installs the libraries if they are missing. Skips the test where that is not possible. */
     @CanIgnoreReturnValue
-    public static Python ready() throws IOException {
-        Files.createDirectories(HOME);
-        try (FileChannel lock =
-                FileChannel.open(LOCK, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
-            var unused = lock.lock(); // until it is closed: tests run in several processes at once
-            install();
-        }
+    public static synchronized Python ready() throws IOException {
+        ProcessLock.hold(LOCK, Python::install);
         return new Python(scripts());
     }
 
@@ -112,6 +106,11 @@ public final class Python {
                         .toList();
         assertThat(pins).isNotEmpty().allMatch(pin -> pin.contains("=="));
         Path folder = HOME.resolve("lowest-" + Integer.toHexString(pins.hashCode()));
+        ProcessLock.hold(LOCK, () -> installInto(folder, pins));
+        return folder;
+    }
+
+    private static void installInto(Path folder, List<String> pins) throws IOException {
         if (!Files.exists(folder)) {
             Path unfinished = Files.createTempDirectory(HOME, "lowest");
             List<Object> words =
@@ -121,7 +120,6 @@ public final class Python {
             tool(HOME, "pip", words.toArray()).runToInstall();
             Files.move(unfinished, folder);
         }
-        return folder;
     }
 
     /** Runs the unit tests of all modules {@code test_*.py}, in one process. */
