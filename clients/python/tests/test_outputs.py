@@ -3,9 +3,13 @@
 
 import asyncio
 import contextlib
+import contextvars
 import itertools
+import operator
 import queue
 import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
 
@@ -17,13 +21,30 @@ from taffrail._outputs import after_outputs
 from taffrail.v1.group_service_pb2 import ConsumeRequest
 
 
-class OutputsTest(ConsumerCase):
+def on_another_thread(call, *arguments):
+    with ThreadPoolExecutor(1) as pool:
+        return pool.submit(call, *arguments).result()
+
+
+def raise_it(_, error):
+    raise error
+
+
+class OutputsCase(ConsumerCase):
     """The output topic is compacted, so the broker refuses records without a key."""
 
     def setUp(self):
         super().setUp()
         self.out = f"{self.topic}-out"
         self.judge.create_topic(self.out, 1, config={"cleanup.policy": "compact"})
+
+    def consume(self, **options):
+        return self.client.consume(self.topic, group=self.topic, **options)
+
+
+class OutputsTest(OutputsCase):
+    def setUp(self):
+        super().setUp()
         self.client = taffrail.connect(NODE, linger=80)
         self.addCleanup(self.close)
 
@@ -31,15 +52,15 @@ class OutputsTest(ConsumerCase):
         with contextlib.suppress(taffrail.TaffrailError):
             self.client.close()
 
-    def consume(self, **options):
-        return self.client.consume(self.topic, group=self.topic, **options)
-
     def forward(self, send):
         with self.consume() as consumer:
             for record in consumer:
                 send(record)
                 if record.offset == 2:
                     consumer.stop()
+
+    def flush_fails(self):
+        self.assertRaises(taffrail.TaffrailError, self.client.flush)
 
     def test_the_recipe_of_the_manual(self):
         page = (Path(__file__).parents[3] / "docs/clients.md").read_text()
@@ -182,6 +203,93 @@ class OutputsTest(ConsumerCase):
             self.client.flush()
         self.assertEqual([True], stored)
 
+    def test_a_failing_flush_commits_no_earlier_input(self):
+        with self.assertRaises(taffrail.TaffrailError):
+            for record in self.consume():
+                self.client.send(self.out, "no key")
+                if record.offset == 2:
+                    self.client.flush()
+        self.assert_leaves_at(0)
+
+    def test_a_failing_flush_of_a_handler_commits_no_earlier_input(self):
+        def handle(record):
+            on_another_thread(self.client.send, self.out, "no key")
+            if record.offset == 2:
+                self.client.flush()
+
+        with self.assertRaises(taffrail.TaffrailError):
+            self.consume().process(handle, on_failure="stop", attempts=1)
+        self.assert_leaves_at(0)
+
+    def test_a_flush_covers_all_inputs_before_a_commit_by_hand(self):
+        with self.consume(auto_commit=False) as consumer:
+            for record in consumer:
+                self.client.send(self.out, "no key")
+                if record.offset == 2:
+                    self.flush_fails()
+                    consumer.commit()
+                    break
+        self.assert_leaves_at(3)
+
+    def test_the_flush_of_another_thread_shows_a_loop_nothing(self):
+        with self.consume(auto_commit=False) as consumer:
+            consumer.poll(max_records=3, timeout=50)
+            self.client.send(self.out, "no key")
+            on_another_thread(self.flush_fails)
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", consumer.commit)
+        self.assert_leaves_at(0)
+
+    def test_a_loop_gets_its_failure_also_after_the_flush_of_another_thread(self):
+        def send(_):
+            self.client.send(self.out, "no key")
+            on_another_thread(self.flush_fails)
+            self.flush_fails()
+            self.client.flush()
+
+        self.forward(send)
+        self.assert_leaves_at(3)
+        self.client.close()
+
+    def test_a_helper_thread_or_its_loop_may_flush(self):
+        def help_with(record):
+            self.client.send(self.out, "no key")
+            if record.offset:
+                self.flush_fails()
+
+        def send(record):
+            on_another_thread(help_with, record)
+            if not record.offset:
+                self.flush_fails()
+
+        self.forward(send)
+        self.assert_leaves_at(3)
+
+    def test_a_result_reports_only_the_records_of_its_own_sender(self):
+        for send, is_reported in (on_another_thread, False), (operator.call, True):
+            with self.subTest(is_reported=is_reported):
+                send(self.client.send, self.out, "first")
+                self.assertRaises(taffrail.TaffrailError, self.client.send(self.out, "last").result)
+                on_another_thread(self.client.flush if is_reported else self.flush_fails)
+
+    def test_a_callback_that_raises_has_not_seen_the_failure(self):
+        with self.assertLogs("taffrail"):
+            self.forward(lambda _: self.client.send(self.out, "no key", on_delivery=raise_it))
+        self.assert_leaves_at(0)
+        self.flush_fails()
+
+    def test_a_transaction_waits_for_plain_sends(self):
+        with self.consume(auto_commit=False) as consumer:
+            producer, records = self.client.transactional_producer(consumer), iter(consumer)
+            with producer.transaction():
+                self.client.send(self.out, next(records).value, key="key")
+            sent = self.client.stats()["sent"]
+            refusal = self.assertRaisesRegex(taffrail.TaffrailError, "is not committed")
+            with refusal, producer.transaction():
+                self.client.send(self.out, next(records).value)
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", next, records)
+        self.assertEqual(1, sent)
+        self.assert_leaves_at(1)
+
     def test_a_task_whose_output_has_failed_runs_again(self):
         self.judge.create_queue(self.topic, self.topic)
         with self.assertRaisesRegex(taffrail.TaffrailError, f"{self.out} have failed"):
@@ -196,3 +304,71 @@ class OutputsTest(ConsumerCase):
 
         self.judge.work(self.topic, handle, stop=stop)
         self.assertEqual(2, attempts[0])
+
+
+class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self):
+        self.client = await taffrail.aio.connect(NODE, linger=80)
+
+    async def asyncTearDown(self):
+        with contextlib.suppress(taffrail.TaffrailError):
+            await self.client.close()
+
+    async def forward(self, send):
+        async with self.consume() as consumer:
+            with contextlib.suppress(taffrail.TaffrailError):
+                async for record in consumer:
+                    await send(record)
+                    if record.offset == 2:
+                        consumer.stop()
+
+    async def flush_fails(self):
+        with self.assertRaises(taffrail.TaffrailError):
+            await self.client.flush()
+
+    async def test_a_failing_flush_commits_no_earlier_input(self):
+        async def send(record):
+            await self.client.send(self.out, "no key")
+            if record.offset == 2:
+                await self.client.flush()
+
+        await self.forward(send)
+        self.assert_leaves_at(0)
+
+    async def test_the_flush_of_another_task_shows_a_loop_nothing(self):
+        async def send(_):
+            await self.client.send(self.out, "no key")
+            await asyncio.create_task(self.flush_fails(), context=outside)
+
+        outside = contextvars.copy_context()
+        await self.forward(send)
+        self.assert_leaves_at(0)
+
+    async def test_a_loop_may_send_and_flush_in_tasks_of_its_own(self):
+        async def send(_):
+            await asyncio.create_task(self.client.send(self.out, "no key"))
+            await asyncio.create_task(self.flush_fails())
+
+        await self.forward(send)
+        self.assert_leaves_at(3)
+
+    async def test_a_result_does_not_report_the_records_of_another_task(self):
+        async def send_and_ask():
+            with self.assertRaises(taffrail.TaffrailError):
+                await (await self.client.send(self.out, "last")).result()
+
+        await asyncio.create_task(self.client.send(self.out, "first"))
+        await asyncio.create_task(send_and_ask())
+        await self.flush_fails()
+
+    async def test_a_callback_has_seen_the_failure_unless_it_raises(self):
+        def sending(callback):
+            return lambda _: self.client.send(self.out, "no key", on_delivery=callback)
+
+        with self.assertLogs("taffrail"):
+            await self.forward(sending(raise_it))
+        self.assert_leaves_at(0)
+        await self.flush_fails()
+        await self.forward(sending(lambda *_: None))
+        self.assert_leaves_at(3)
+        await self.client.flush()

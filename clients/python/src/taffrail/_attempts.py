@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Link from a sent record to the call of a handler that has sent it."""
+"""Link from a record to its origin: the call of a handler, or else a thread or task."""
 
+import asyncio
+import contextlib
 import contextvars
+import threading
+import weakref
 
 
 class Attempt:
@@ -12,7 +16,34 @@ class Attempt:
     has_finished_input = False  # it has returned or committed by hand, or its input is skipped
 
 
+class _Thread(threading.local):
+    def __init__(self) -> None:
+        self.identity = object()  # a later thread may get the same number from `get_ident`
+        self.loop: asyncio.AbstractEventLoop | None = None  # the latest that has called `task`
+
+
+thread = _Thread()
 latest: contextvars.ContextVar[Attempt | None] = contextvars.ContextVar("attempt", default=None)
+
+
+def runner() -> object:
+    """Returns a value that equals only that of the caller's task, or else of its thread."""
+    thread.loop = None
+    return task()
+
+
+def task() -> object:
+    """Works as `runner` for a coroutine. It saves the system call that finds the event loop."""
+    own = thread.loop and asyncio.current_task(thread.loop)
+    if own is None:
+        with contextlib.suppress(RuntimeError):  # this thread runs no event loop
+            thread.loop = asyncio.get_running_loop()
+            own = asyncio.current_task()
+    if own is None:
+        return thread.identity
+    identity = weakref.ref(own)  # a failed record must not keep the task's client alive
+    hash(identity)  # which works after the end of the task only if it was done before
+    return identity
 
 
 def begin() -> Attempt:

@@ -122,7 +122,8 @@ class Client:
         Args:
             deliver_at: Time before which no work queue delivers the record, with a time zone.
             on_delivery: Gets the record's place and None, or None and its failure. One thread of
-                the client calls these functions, in the order of each partition.
+                the client calls these functions, in the order of each partition. One that raises
+                has not reported the failure.
 
         Raises:
             TaffrailError: The topic does not exist, or the record is too large for it. If no
@@ -159,7 +160,8 @@ class Client:
         """Waits for all buffered records and their callbacks.
 
         Raises:
-            TaffrailError: A record has failed, and no `result` or callback has reported that.
+            TaffrailError: A record has failed, and no `result` or callback has reported that. A
+                `result` also speaks for the records of the same thread or task in its batch.
             TimeoutError: The time is up, and the records are still being sent. This error is also
                 a TaffrailError with the reason DEADLINE_EXCEEDED.
         """

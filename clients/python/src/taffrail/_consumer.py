@@ -52,7 +52,8 @@ class Reader:
 
     def __iter__(self) -> Iterator[Record]:
         """Yields records. Asking for the next one marks the current one as done."""
-        clock = time.monotonic
+        clock, subscription = time.monotonic, self._feed.subscription
+        outputs, is_automatic = subscription.outputs, subscription.inbox.auto_commit
         self._warn_of_pool()
         with self._loop():
             while chunk := perform(self._feed.next_chunk()):
@@ -60,6 +61,8 @@ class Reader:
                 for record in chunk.records:
                     chunk.given += 1
                     yield record
+                    if is_automatic:  # `mark_done`, without the cost of a call
+                        outputs.marked = outputs.sender.spent
                     chunk.done += 1
                     if chunk.interrupted or clock() > until:
                         break

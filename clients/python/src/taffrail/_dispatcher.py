@@ -157,6 +157,7 @@ class Dispatcher:
                 self._running -= 1
                 if is_done:
                     scheduler.finish(job)
+                    self._feed.mark_done()
                     self._feed.monitor.finished += 1
                     if call.error is not None:
                         self._retries.count_given_up()

@@ -2,7 +2,7 @@
 """Data that the application's threads and the producer's threads pass to each other."""
 
 import math
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
@@ -15,6 +15,8 @@ from taffrail.v1 import records_pb2 as wire
 
 OnDelivery: TypeAlias = Callable[[Stored | None, TaffrailError | None], object]
 """Callback that gets the place of a stored record and None, or None and the failure."""
+Listener: TypeAlias = tuple[int, OnDelivery, bool]
+"""Index of a record, a callback, and whether that is the application's and not a span's."""
 Payload: TypeAlias = tuple[wire.Compression, bytes]
 
 
@@ -40,10 +42,12 @@ class Batch:
     content: Content | None = None  # until it is done
     count: int = 0
     size: int = 0
-    listeners: list[tuple[int, OnDelivery]] = field(default_factory=list)  # with a record's index
-    reported: int = 0  # records whose failure reaches the application without `flush`
-    attempts: list[Attempt | None] = field(default_factory=list)  # of each record from `send`
-    seen: set[int] = field(default_factory=set)  # records whose own result the application gets
+    listeners: list[Listener] = field(default_factory=list)
+    origins: list[object] = field(default_factory=list)  # of each entry; see `_attempts`
+    calling: set[int] = field(default_factory=set)  # records whose callback has not ended
+    seen: set[int] = field(default_factory=set)  # records whose own failure the application has got
+    informed: set[object] = field(default_factory=set)  # origins for which `result` has raised
+    is_flushed: bool = False  # `flush` has raised for it
     serial: float = math.inf  # of its first record from `send`
     sealed: bool = False
     awaited: bool = False
@@ -62,18 +66,32 @@ class Batch:
     def failure(self) -> TaffrailError | None:
         return self.error and _errors.with_outcome(self.error, self.error.maybe_stored)
 
+    def unseen(self) -> Iterator[tuple[int, object]]:
+        """Yields the index and origin of each record whose failure is not seen, nor about to be."""
+        for at, origin in enumerate(self.origins):
+            if at not in self.calling and at not in self.seen:  # a callback's end goes this way
+                yield at, origin
+
+    def is_unreported(self) -> bool:
+        """Returns whether the next `flush` must raise, whoever calls it."""
+        return not self.is_flushed and any(each not in self.informed for _, each in self.unseen())
+
     def unaware(self) -> set[Attempt]:
         """Returns the running handlers that have not got the result of one of their records."""
-        senders = (each for at, each in enumerate(self.attempts) if at not in self.seen)
-        return {each for each in senders if each and each.is_running}
+        return {each for _, each in self.unseen() if isinstance(each, Attempt) and each.is_running}
 
     def listen(self, index: int, extra: "Extra") -> None:
         for at, end_span in enumerate(extra.spans, index):
-            self.listeners.append((at, end_span))
+            self.listeners.append((at, end_span, False))
         if extra.on_delivery is not None:
-            self.listeners.append((index, extra.on_delivery))
-            self.reported += 1
+            self.listeners.append((index, extra.on_delivery, True))
+            self.calling.add(index)
+
+    def end_call(self, index: int, has_returned: bool) -> None:
+        """Notes the end of the callback of a failed record. One that raises has handled nothing."""
+        if has_returned and index in self.calling:
             self.seen.add(index)
+        self.calling.discard(index)
 
 
 class Gate:
@@ -113,7 +131,7 @@ class Entry:
     """
 
     __slots__ = (
-        "attempt", "batch", "extra", "headers", "index", "key",
+        "batch", "extra", "headers", "index", "key", "origin",
         "partition", "serial", "size", "time_ms", "topic", "value",
     )  # fmt: skip
 
@@ -125,7 +143,7 @@ class Entry:
     time_ms: int
     size: int
     serial: float  # grows with each `send`; infinite for the calls that wait for their result
-    attempt: Attempt | None  # that has called `send`
+    origin: object  # Attempt, thread or task that has called `send`
     extra: Extra | None
     batch: Batch | None  # set by the producer's thread, after the index
     index: int
@@ -137,7 +155,7 @@ class Entry:
         entry = Entry()
         entry.key, entry.value, entry.headers, entry.time_ms, entry.size = record
         entry.topic, entry.partition, entry.extra, entry.batch = topic, partition, extra, None
-        entry.serial, entry.attempt = math.inf, None
+        entry.serial, entry.origin = math.inf, None
         return entry
 
     @property

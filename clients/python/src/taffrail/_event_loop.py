@@ -7,23 +7,8 @@ import inspect
 from collections.abc import Awaitable, Callable
 
 from taffrail._connection import ATTEMPT_SECONDS
-from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
-from taffrail._records import Stored
-from taffrail._reporter import deliver
 from taffrail._waiting import Steps, run_async
-
-
-def on_this_loop(callback: OnDelivery) -> OnDelivery:
-    loop = asyncio.get_running_loop()
-
-    def forward(stored: Stored | None, error: TaffrailError | None) -> None:
-        try:
-            loop.call_soon_threadsafe(deliver, callback, stored, error)
-        except RuntimeError:  # the loop is closed, as during the flush at exit
-            deliver(callback, stored, error)
-
-    return forward
 
 
 async def with_callbacks(steps: Steps[None]) -> None:

@@ -204,7 +204,17 @@ class Feed:
         """Finishes the current chunk, and waits for the next. Returns None at the end."""
         if loop := self._loop:
             loop.move_here()
+        self._begin_turn()
         return self.wait_for(self._take)
+
+    def _begin_turn(self) -> None:
+        if self.subscription.group:
+            self.subscription.outputs.begin_turn(self._inbox.auto_commit)
+
+    def mark_done(self) -> None:
+        """Notes that a record is done, long before its commit is sent."""
+        if self._inbox.auto_commit:
+            self.subscription.outputs.mark()
 
     def _take(self, now: float) -> Chunk | None:
         while self.subscription.is_live() and (chunk := self._inbox.take()):
@@ -249,6 +259,7 @@ class Feed:
             self.wake_at(due)
             return [] if now >= deadline else None
 
+        self._begin_turn()
         return self.wait_for(look)
 
     def hand_over(self, chunks: Sequence[Chunk]) -> list[Record]:

@@ -36,6 +36,7 @@ def one_by_one(feed: Feed, handler: Callable[[Record], object], retries: Retries
                     "they are processed. Use consumer.process(handler, concurrency=) instead"
                 )
             chunk.done += 1
+            feed.mark_done()
             if chunk.interrupted or time.monotonic() > until:
                 break
 

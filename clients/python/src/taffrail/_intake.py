@@ -135,7 +135,7 @@ class Intake:
             if extra.gate and extra.gate.decide(error):
                 batch.count, extra.on_delivery = 0, None
             batch.listen(0, extra)
-        batch.attempts.append(entry.attempt)
+        batch.origins.append(entry.origin)
         entry.index, entry.batch = 0, batch
         self._outbox.complete(batch, error)
 

@@ -23,7 +23,7 @@ from taffrail.v1 import log_service_pb2 as log
 BATCH_HEADER_BYTES = 94
 _SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
 _SERIAL = attrgetter("serial")
-_ATTEMPT = attrgetter("attempt")
+_ORIGIN = attrgetter("origin")
 _SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
 
@@ -130,7 +130,7 @@ class Outbox:
         for batch, own in added.items():
             batch.content = batch.content or Content(own[0].time_ms, own[0].time_ms)
             batch.serial = min(batch.serial, min(map(_SERIAL, own)))
-            batch.attempts.extend(map(_ATTEMPT, own))
+            batch.origins.extend(map(_ORIGIN, own))
             encode(own, batch.content)
         self.buffered += total
         self.buffered_records += len(entries)
@@ -162,6 +162,7 @@ class Outbox:
         batch.sealed, batch.expected_offset = True, extra.expected_offset
         batch.content.compressed = extra.compressed if batch.size > topic.max_bytes else None
         batch.listen(0, extra)
+        batch.origins.append(entry.origin)
         entry.index, entry.batch = 0, batch
         self.buffered += batch.size
         self.buffered_records += batch.count

@@ -65,6 +65,7 @@ class Producer:
         partition: int | None,
         time_ms: int | None,
         on_delivery: OnDelivery | None,
+        task: object = None,
     ) -> Entry:
         """Queues a record. If its entry has a gate, the caller must wait with `enter`.
 
@@ -94,7 +95,8 @@ class Producer:
             extra = Extra(on_delivery, spans) if spans or on_delivery is not None else None
             entry = Entry.of(name, record, partition, extra)
         attempt = _attempts.latest.get()
-        entry.attempt = attempt if attempt and attempt.is_running else None
+        is_handler = attempt and attempt.is_running
+        entry.origin = attempt if is_handler else task or _attempts.thread.identity
         topic = sender.topics.get(name)
         sender.spent = entry.serial = spent = sender.spent + entry.size
         if (
@@ -198,7 +200,7 @@ class Producer:
             if batch is None:
                 raise TimeoutError("the record is not acknowledged yet, and is still being sent")
             if error := batch.failure():
-                batch.reported = batch.count
+                batch.informed.add(entry.origin)
                 batch.seen.add(entry.index)
                 raise error
             return batch.place(entry.index)
@@ -271,22 +273,35 @@ class Producer:
     def await_callbacks(self, deadline: float) -> Steps[bool]:
         reporter = self._sender.reporter
         due = 0 if reporter.is_current_thread() else reporter.posted
-        return self._until(reporter.progress, lambda: reporter.delivered >= due, deadline)
+        is_done = yield from self._until(
+            reporter.progress, lambda: reporter.delivered >= due, deadline
+        )
+        return is_done and (yield from self._await_forwarded(deadline))
+
+    def _await_forwarded(self, deadline: float) -> Steps[bool]:
+        """Waits for the callbacks of failed records on event loops, because they may raise."""
+        reporter = self._sender.reporter
+        due = reporter.forwarded.copy()
+        return self._until(
+            reporter.progress,
+            lambda: not any(each.loop.is_running() for each in due & reporter.forwarded),
+            deadline,
+        )
 
     def raise_unseen(self) -> None:
-        """Raises the first failure that no result and no callback has reported."""
+        """Raises the first failure that is new to the program, or to this handler or loop."""
         caller = _attempts.running()
         batches = [
             batch
             for batch in self._sender.unseen[:]
-            if batch.reported < batch.count or caller in batch.unaware()
+            if batch.is_unreported() or (caller and caller in batch.unaware())
         ]
         for witness in self._sender.live_witnesses():
-            witness.review()
-        own = None, caller  # other handlers learn nothing from this call
+            batches += witness.on_flush(batches)
+        own = caller, _attempts.runner(), _attempts.thread.identity  # others learn nothing here
         for batch in batches:
-            batch.reported = batch.count
-            batch.seen.update(at for at, each in enumerate(batch.attempts) if each in own)
+            batch.is_flushed = True
+            batch.seen.update([at for at, origin in batch.unseen() if origin in own])
         if batches and (first := batches[0].error):
             raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
 
@@ -310,9 +325,9 @@ class Producer:
     def add_witness(self, witness: Witness) -> None:
         self._sender.witnesses.add(weakref.ref(witness, self._sender.witnesses.discard))
 
-    def serial(self) -> int:
-        """Returns the serial of the latest `send`."""
-        return self._sender.spent
+    @property
+    def sender(self) -> Sender:
+        return self._sender
 
     def await_sent(self, serial: int) -> Steps[None]:
         """Waits for the records up to a serial, and for the callbacks of those that have failed."""
@@ -326,6 +341,7 @@ class Producer:
                 lambda: reporter.delivered >= due or reporter.is_committing,
                 math.inf,
             )
+            yield from self._await_forwarded(math.inf)
 
     @contextlib.contextmanager
     def committing(self) -> Iterator[None]:
@@ -340,10 +356,10 @@ class Producer:
             if in_callback:
                 reporter.is_committing = False
 
-    def unseen(self, batch: Batch) -> list[_attempts.Attempt | None]:
-        """Returns the senders of the records whose result the application has not asked for."""
-        seen = {entry.index for entry in self._watched.copy() if entry.batch is batch} | batch.seen
-        return [each for at, each in enumerate(batch.attempts) if at not in seen]
+    def unseen(self, batch: Batch) -> set[object]:
+        """Returns the origins of the records whose result the application has not asked for."""
+        asked = {entry.index for entry in self._watched.copy() if entry.batch is batch}
+        return {origin for at, origin in batch.unseen() if at not in asked}
 
     # The end
 

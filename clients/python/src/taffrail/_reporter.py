@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Thread for the application's code: delivery callbacks, and the handlers of the log."""
 
+import asyncio
 import contextlib
 import inspect
 import threading
@@ -14,7 +15,8 @@ from taffrail._records import Stored
 from taffrail._waiting import Process, Signal, block, start_thread
 
 
-def deliver(callback: OnDelivery, stored: Stored | None, error: TaffrailError | None) -> None:
+def deliver(callback: OnDelivery, stored: Stored | None, error: TaffrailError | None) -> bool:
+    """Calls a callback, and returns whether it has returned."""
     try:
         outcome = callback(stored, error)
         if outcome is not None and inspect.iscoroutine(outcome):
@@ -25,6 +27,26 @@ def deliver(callback: OnDelivery, stored: Stored | None, error: TaffrailError | 
         if is_main and isinstance(failure, KeyboardInterrupt):
             raise
         LOG.exception("a delivery callback failed")
+        return False
+    return True
+
+
+class OnLoop:
+    """Callback that runs on the event loop that has created it."""
+
+    __slots__ = ("callback", "loop")
+
+    def __init__(self, callback: OnDelivery) -> None:
+        self.callback, self.loop = callback, asyncio.get_running_loop()
+
+    def __call__(self, stored: Stored | None, error: TaffrailError | None) -> None:
+        self.call_soon(deliver, self.callback, stored, error)
+
+    def call_soon(self, function: Callable[..., object], *arguments: object) -> None:
+        try:
+            self.loop.call_soon_threadsafe(function, *arguments)
+        except RuntimeError:  # the loop is closed, as during the flush at exit
+            function(*arguments)
 
 
 class Reporter:
@@ -37,6 +59,7 @@ class Reporter:
         self.posted = 0  # bytes of batches, so far
         self.delivered = 0
         self.failures_end = 0  # value of `posted` after the latest failed batch
+        self.forwarded: set[OnLoop] = set()  # callbacks of failed records that have not ended
         self.progress = Signal()
         self.is_blocked = False  # a receiver waits for the producer
         self.is_committing = False  # a receiver waits for a commit
@@ -93,12 +116,27 @@ class Reporter:
                 block(wait)
 
     def _report(self, batch: Batch) -> None:
-        for index, callback in batch.listeners:
-            deliver(callback, None if batch.error else batch.place(index), batch.failure())
+        for index, callback, is_application in batch.listeners:
+            if not (batch.error and is_application):
+                deliver(callback, None if batch.error else batch.place(index), batch.failure())
+            elif isinstance(callback, OnLoop):
+                self.forwarded.add(callback)
+                callback.call_soon(self._report_on_loop, batch, index, callback)
+            else:
+                batch.end_call(index, deliver(callback, None, batch.failure()))
         batch.listeners = []
         self.delivered += _weight(batch)
         self.progress.notify()
         self._on_room()
+
+    def _report_on_loop(self, batch: Batch, index: int, forwarded: OnLoop) -> None:
+        has_returned = False
+        try:
+            has_returned = deliver(forwarded.callback, None, batch.failure())
+        finally:
+            batch.end_call(index, has_returned)
+            self.forwarded.discard(forwarded)
+            self.progress.notify()
 
 
 def _weight(batch: Batch) -> int:

@@ -34,8 +34,8 @@ class Witness(Protocol):
     def on_failed(self, batch: Batch) -> None:
         """Called under the sender's lock."""
 
-    def review(self) -> None:
-        """Called before `flush` reports failures."""
+    def on_flush(self, batches: list[Batch]) -> list[Batch]:
+        """Called before `flush` raises for batches. Returns further ones that its caller lacks."""
 
 
 @dataclass
@@ -225,9 +225,7 @@ class Sender:
             self._intake.expire(self.connection.failure, now)
             if stuck and not self._outbox.active:  # the outage lasts until a probe is answered
                 self.connection.failure = stuck
-            self.unseen = [
-                batch for batch in self.unseen if batch.reported < batch.count or batch.unaware()
-            ]
+            self._forget_reported()
             dropped = self._drops.take(now)
         for link in ending:
             self._streams.cancel(link)
@@ -240,6 +238,13 @@ class Sender:
         for message in dropped:
             self.reporter.warn(message)
 
+    def _forget_reported(self) -> None:
+        settled = [batch for batch in self.unseen if not batch.calling]
+        wanted = [batch for batch in settled if batch.is_unreported() or batch.unaware()]
+        del wanted[_MAX_UNSEEN_FAILURES - 1 : -1]
+        gone = set(settled).difference(wanted)
+        self.unseen = [batch for batch in self.unseen if batch not in gone]
+
     def _on_done(self, batch: Batch) -> None:
         if batch.error is None:
             self.sent += batch.count
@@ -250,13 +255,10 @@ class Sender:
             if batch.error.reason != "OFFSET_MISMATCH":  # a regular answer to `append`
                 self._drops.add(batch.topic, batch.count, batch.error)
             if self._is_ending:  # `close` raises for what it cuts off, despite callbacks
-                batch.reported = 0
-                batch.seen.clear()
-            if batch.reported < batch.count or batch.unaware():
-                self.unseen[_MAX_UNSEEN_FAILURES - 1 :] = [batch]
-            if len(batch.seen) < batch.count:
-                for witness in self.live_witnesses():
-                    witness.on_failed(batch)
+                batch.calling.clear()
+            self.unseen.append(batch)  # also with callbacks, which may raise
+            for witness in self.live_witnesses():
+                witness.on_failed(batch)
         if batch.listeners:
             self.reporter.post(batch)
         self._on_room()

@@ -65,7 +65,7 @@ class Subscription:
         self.inbox = Inbox(terms, auto_commit, events)
         self.inbox.on_request = lambda request: outputs.mark() if finishes_input(request) else None
         self.loss: TaffrailError | None = None  # of an output. The stream stays, to leave
-        self._outputs = outputs
+        self.outputs = outputs
         self.changed = Signal()
         self.stopping = False
         self.has_joined = False
@@ -127,7 +127,7 @@ class Subscription:
 
     def confirm(self, wanted: Commits) -> Steps[bool]:
         """Waits for commits. Returns False if a partition was lost before its commit was stored."""
-        with self._outputs.committing():
+        with self.outputs.committing():
             return (yield from self._await_stored(wanted))
 
     def _await_stored(self, wanted: Commits) -> Steps[bool]:
@@ -232,6 +232,7 @@ class Subscription:
             yield wait
 
     def cancel(self) -> None:
+        self.outputs.end_turns()
         with self.lock:
             self.over.set()
             if self._call:
@@ -266,6 +267,12 @@ class Subscription:
     def spans(self) -> list[Span]:
         with self.lock:
             return self.inbox.spans()
+
+    def await_outputs(self) -> None:
+        """Waits for the records before the latest mark. Raises, and ends the loop, after a loss."""
+        if loss := self.outputs.wait():
+            self._on_loss(loss)
+            raise _errors.with_outcome(loss, False)
 
     def transacted(self, spans: Sequence[Span]) -> None:
         with self.lock:
@@ -370,7 +377,7 @@ class Subscription:
             self.inbox.connect(requests.put)
             self._opened, self._is_answered = time.monotonic(), False
             method = GroupServiceStub(channel).Consume
-            due = after_outputs(requests, self._outputs, self._on_loss)
+            due = after_outputs(requests, self.outputs, self._on_loss)
             call = self._call = method(due, metadata=self.connection.headers)
         try:
             for response in call:

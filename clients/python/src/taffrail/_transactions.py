@@ -126,6 +126,8 @@ class Writer:
         if not request.records and not spans and not lacks_name:
             return
         try:
+            if self._source and spans:
+                yield from _await_outputs(self._source)
             yield from result_of(in_thread(lambda: self._commit(request, transaction._trace)))
         except BaseException as error:  # also a cancellation: under new grants, any outcome is safe
             self._rewind()
@@ -223,6 +225,14 @@ class Writer:
             self._drop()
             if writer:
                 self._call(api.CloseWriterRequest(writer=writer), _CLOSE_SECONDS)
+
+
+def _await_outputs(source: Subscription) -> Steps[None]:
+    """Waits for the client's records from `send`, as any other commit of an input does."""
+    source.outputs.mark()
+    if source.outputs.is_used():
+        with source.outputs.committing():
+            yield from result_of(in_thread(source.await_outputs))
 
 
 def _not_committed(error: TaffrailError) -> TaffrailError:

@@ -10,13 +10,14 @@ from typing import Self, Unpack
 
 import grpc
 
-from taffrail import _checks, _event_loop
+from taffrail import _attempts, _checks, _event_loop
 from taffrail._aio_consumer import Consumer, Reader
 from taffrail._creation import Config
 from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored, with_due_time
+from taffrail._reporter import OnLoop
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._tasks import QueueOptions, Task
@@ -124,12 +125,14 @@ class Client:
         """
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
-            on_delivery = _event_loop.on_this_loop(on_delivery)
+            on_delivery = OnLoop(on_delivery)
         if deliver_at is not None:
             headers = with_due_time(headers, deliver_at)
         delivery = Delivery()
         producer = delivery._producer = self._producer
-        entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
+        entry = producer.offer(
+            topic, value, key, headers, partition, timestamp_ms, on_delivery, _attempts.task()
+        )
         delivery._entry = entry
         if entry.extra is not None and entry.extra.gate:
             await run_async(producer.enter(entry))
