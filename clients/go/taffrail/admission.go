@@ -128,8 +128,7 @@ func (p *producer) buffer(ctx context.Context, s *submission, records []Record) 
 		return nil, errClosed()
 	}
 	if !s.awaited {
-		p.serial++
-		s.serial = p.serial
+		s.serial = p.serial.Add(1)
 	}
 	now := time.Now()
 	if t := p.outbox.topics[s.topic]; t != nil && !t.gone && (len(p.lookups) == 0 || p.lookups[s.topic] == nil) {

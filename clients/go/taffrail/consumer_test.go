@@ -297,3 +297,41 @@ func TestADeletedTopicShowsInTheStatistics(t *testing.T) {
 	}
 	expectEqual(t, consumer.Stats().Lag, nil)
 }
+
+func TestARejectedRecordGetsNoFurtherAttempt(t *testing.T) {
+	client, topic := withTopic(t)
+	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic + ".dead", Partitions: 1}))
+	for _, each := range []struct {
+		retry     Retry
+		seen      string
+		committed int64
+		message   string
+	}{
+		{Retry{OnFailure: KeepTrying}, "ab", 1, "there is no dead-letter topic"},
+		{Retry{OnFailure: Stop}, "ab", 1, "EOF"},
+		{Retry{OnFailure: Skip}, "abc", 3, ""},
+		{Retry{OnFailure: DeadLetter, DeadLetter: topic + ".dead"}, "abc", 3, ""},
+	} {
+		group, seen := fmt.Sprint(topic, each.retry.OnFailure), ""
+		err := client.Consume(t.Context(), topic, group, func(_ context.Context, r *Record) error {
+			if seen += string(r.Value); seen == "ab" {
+				return fmt.Errorf("wrapped: %w", Reject(io.EOF))
+			}
+			return stopAtLast(r)
+		}, Retrying(each.retry))
+		if each.message == "" {
+			expectError(t, err, nil)
+		} else {
+			expectError(t, err, io.EOF)
+			expectMessage(t, err, each.message)
+		}
+		expectEqual(t, seen, each.seen)
+		expectLeftAt(t, client, group, each.committed)
+	}
+	letters := ""
+	must(0, client.Read(t.Context(), topic+".dead", ReadOptions{Start: Earliest(), UntilEnd: true}, func(_ context.Context, r *Record) error {
+		letters += string(r.Value)
+		return nil
+	}))
+	expectEqual(t, letters, "b")
+}

@@ -17,26 +17,59 @@ import (
 //
 // A failure counts as seen if a callback gets it. One that Flush returns counts only if no input was
 // finished since the record was sent, because that input would be lost. The sender of a record is
-// unknown, so each handler that runs at the time of the failure must get it from a Flush of its own.
+// unknown, so each handler that runs at the time of the failure must get it from a Flush of its own:
+// on its goroutine, or with its context. Poll has no context for its helpers, so there any Flush
+// counts that does not belong to another loop.
 type outputs struct {
 	producer *producer
-	marked   uint64 // serial of the last record before the latest finished input
-	unseen   *batch // oldest that has failed
+	marked   atomic.Uint64 // serial of the last record before the latest finished input
+	unseen   *batch        // oldest that has failed
 	calls    map[*handlerCall]bool
 
-	serialHandler atomic.Pointer[string] // goroutine of a serial loop, while its handler runs
+	goroutine string // of a serial loop during its turn, or of the latest Poll
+	polls     bool
+	untold    *batch // since the latest Poll, only the Flush of a helper has returned its failure
 }
 
 // A handlerCall is a running handler of a loop that may have several. It is a key in its context.
-type handlerCall struct{ unseen *batch }
+type handlerCall struct {
+	goroutine string
+	unseen    *batch
+}
+
+// A flusher is a caller of Flush.
+type flusher struct {
+	ctx       context.Context
+	goroutine string
+}
+
+func (f flusher) isCall(call *handlerCall) bool {
+	return f.goroutine == call.goroutine || f.ctx.Value(call) != nil
+}
+
+func (f flusher) isLoop(o *outputs) bool { return f.goroutine == o.goroutine || f.ctx.Value(o) != nil }
+
+func (f flusher) belongsTo(o *outputs) bool {
+	for call := range o.calls {
+		if f.isCall(call) {
+			return true
+		}
+	}
+	return f.isLoop(o)
+}
 
 func (p *producer) newOutputs() *outputs {
 	return &outputs{producer: p, calls: map[*handlerCall]bool{}}
 }
 
 // during calls one of several handlers. With maySkip, its input may be finished although it fails.
-func (o *outputs) during(ctx context.Context, maySkip bool, handle func(context.Context) error) (err error) {
-	p, call := o.producer, &handlerCall{}
+func (o *outputs) during(ctx context.Context, maySkip bool, handle func(context.Context) error) error {
+	return o.duringOn(ctx, goroutineID(), maySkip, handle)
+}
+
+// duringOn is during for a caller that knows its goroutine, which takes microseconds to find.
+func (o *outputs) duringOn(ctx context.Context, goroutine string, maySkip bool, handle func(context.Context) error) (err error) {
+	p, call := o.producer, &handlerCall{goroutine: goroutine}
 	p.mu.Lock()
 	o.calls[call] = true
 	p.mu.Unlock()
@@ -45,11 +78,26 @@ func (o *outputs) during(ctx context.Context, maySkip bool, handle func(context.
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		if delete(o.calls, call); mayFinish {
-			o.marked, o.unseen = p.serial, older(o.unseen, call.unseen)
+			o.marked.Store(p.serial.Load())
+			o.unseen = older(o.unseen, call.unseen)
 		}
 	}()
 	return handle(context.WithValue(ctx, call, true))
 }
+
+// forHandler returns the context for the handler of a serial loop.
+func (o *outputs) forHandler(ctx context.Context) context.Context {
+	return context.WithValue(ctx, o, true)
+}
+
+// beginTurn notes that a goroutine works on inputs, until endTurn or the next turn.
+func (o *outputs) beginTurn(goroutine string, polls bool) {
+	o.producer.mu.Lock()
+	defer o.producer.mu.Unlock()
+	o.goroutine, o.polls, o.untold = goroutine, polls, nil
+}
+
+func (o *outputs) endTurn() { o.beginTurn("", false) }
 
 // watch notes failures until the returned function is called.
 func (o *outputs) watch() (stop func()) {
@@ -66,16 +114,14 @@ func (o *outputs) watch() (stop func()) {
 
 // mark notes that the application has finished an input.
 func (o *outputs) mark() {
-	o.producer.mu.Lock()
-	defer o.producer.mu.Unlock()
-	o.marked = o.producer.serial
+	if p := o.producer; p.serial.Load() != o.marked.Load() { // a loop that sends nothing takes no lock
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		o.marked.Store(p.serial.Load())
+	}
 }
 
-func (o *outputs) isUsed() bool {
-	o.producer.mu.Lock()
-	defer o.producer.mu.Unlock()
-	return o.marked > 0
-}
+func (o *outputs) isUsed() bool { return o.marked.Load() > 0 }
 
 func older(a, b *batch) *batch {
 	if a == nil || (b != nil && b.serial < a.serial) {
@@ -85,7 +131,7 @@ func older(a, b *batch) *batch {
 }
 
 func (o *outputs) onUnseen(b *batch) {
-	if len(o.calls) == 0 || b.serial <= o.marked {
+	if len(o.calls) == 0 || b.serial <= o.marked.Load() {
 		o.unseen = older(o.unseen, b)
 	}
 	for call := range o.calls {
@@ -94,15 +140,21 @@ func (o *outputs) onUnseen(b *batch) {
 }
 
 // onFlushed returns the failure that the caller of Flush now counts as having seen, or nil.
-func (o *outputs) onFlushed(ctx context.Context) *Error {
+func (o *outputs) onFlushed(f flusher, isInLoop bool) *Error {
 	var seen *batch
-	isAlone := len(o.producer.outputs) == 1 && len(o.calls) <= 1
 	for call := range o.calls {
-		if call.unseen != nil && (isAlone || ctx.Value(call) != nil) {
+		if call.unseen != nil && f.isCall(call) {
 			seen, call.unseen = call.unseen, nil
 		}
 	}
-	if id := o.serialHandler.Load(); o.unseen != nil && !o.isLost() && (isAlone || id == nil || *id == goroutineID()) {
+	isOwn, isHelper := o.goroutine == "" || f.isLoop(o), o.polls && !isInLoop
+	if isOwn {
+		seen, o.untold = cmp.Or(seen, o.untold), nil
+	}
+	if o.unseen != nil && !o.isLost() && (isOwn || isHelper) {
+		if isHelper {
+			o.untold = o.unseen
+		}
 		seen, o.unseen = cmp.Or(seen, o.unseen), nil
 	}
 	if seen == nil {
@@ -111,7 +163,7 @@ func (o *outputs) onFlushed(ctx context.Context) *Error {
 	return seen.err
 }
 
-func (o *outputs) isLost() bool { return o.unseen != nil && o.unseen.serial <= o.marked }
+func (o *outputs) isLost() bool { return o.unseen != nil && o.unseen.serial <= o.marked.Load() }
 
 // wait waits for the records before the latest mark, or for the end of the context. After it has
 // returned an error, no further input may be finished.
@@ -119,7 +171,7 @@ func (o *outputs) wait(ctx context.Context) *Error {
 	p := o.producer
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for marked := o.marked; !o.isLost() && ctx.Err() == nil && p.hurryUpTo(marked); {
+	for marked := o.marked.Load(); !o.isLost() && ctx.Err() == nil && p.hurryUpTo(marked); {
 		progress := p.progress.wait()
 		p.mu.Unlock()
 		await(ctx, progress, time.Second)

@@ -119,3 +119,128 @@ func TestAFlushShowsAFailureOnlyToItsOwnHandler(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailingFlushCommitsNoEarlierInput(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	err := client.Consume(ctx, topic, topic, func(ctx context.Context, r *Record) error {
+		if must(0, client.SendAsync(ctx, out, Record{}, nil)); r.Offset == 2 {
+			return client.Flush(ctx)
+		}
+		return nil
+	})
+	expectEqual(t, err != nil, true)
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestAFlushCoversAllInputsBeforeACommitByHand(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	must(0, consumer.Run(ctx, func(ctx context.Context, r *Record) error {
+		must(0, client.SendAsync(ctx, out, Record{}, nil))
+		return stopAtLast(r)
+	}))
+	expectEqual(t, client.Flush(ctx) != nil, true)
+	must(0, consumer.Commit(ctx))
+	expectLeftAt(t, client, topic, 3)
+}
+
+func onAnotherGoroutine(ctx context.Context, call func(context.Context) error) error {
+	result := make(chan error)
+	go func() { result <- call(ctx) }()
+	return <-result
+}
+
+func TestAFlushCountsOnlyOnTheGoroutineOfAHandlerOrWithItsContext(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	must(0, client.CreateTopic(ctx, NewTopic{Name: topic + "-one", Partitions: 1}))
+	must(client.Append(ctx, topic+"-one", 0, Record{}))
+	type handler = func(context.Context) error
+	loops := map[string]func(*Consumer, handler) error{
+		"Run": func(c *Consumer, h handler) error {
+			return c.Run(ctx, func(ctx context.Context, _ *Record) error { return h(ctx) })
+		},
+		"Process": func(c *Consumer, h handler) error {
+			return c.Process(ctx, ProcessOptions{Concurrency: 2}, func(ctx context.Context, _ *Record) error { return h(ctx) })
+		},
+		"RunBatches": func(c *Consumer, h handler) error {
+			return c.RunBatches(ctx, func(ctx context.Context, _ []Record) error { return h(ctx) })
+		},
+		"ProcessBatches": func(c *Consumer, h handler) error {
+			return c.ProcessBatches(ctx, BatchOptions{MaxRecords: 1}, func(ctx context.Context, _ []Record) error { return h(ctx) })
+		},
+		"RunTransactions": func(c *Consumer, h handler) error {
+			return c.RunTransactions(ctx, TransactionOptions{}, func(ctx context.Context, _ *Transaction, _ []Record) error { return h(ctx) })
+		},
+	}
+	flushes := map[string]handler{
+		"goroutine": func(context.Context) error { return client.Flush(ctx) },
+		"context":   func(own context.Context) error { return onAnotherGoroutine(own, client.Flush) },
+		"neither":   func(context.Context) error { return onAnotherGoroutine(ctx, client.Flush) },
+	}
+	for form, loop := range loops {
+		for shared, flush := range flushes {
+			t.Run(form+"/"+shared, func(t *testing.T) {
+				group := topic + form + shared
+				err := loop(client.NewConsumer([]string{topic + "-one"}, group), func(ctx context.Context) error {
+					must(0, client.SendAsync(ctx, out, Record{}, nil))
+					expectEqual(t, flush(ctx) != nil, true)
+					return ErrStop
+				})
+				if shared == "neither" {
+					expectLoss(t, err, out)
+					expectLeftAt(t, client, group, 0)
+				} else {
+					expectError(t, err, nil)
+					expectLeftAt(t, client, group, 1)
+				}
+			})
+		}
+	}
+}
+
+func TestTheFlushOfAnotherLoopShowsPollNothing(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	must(consumer.Poll(ctx, BatchOptions{MaxRecords: 3, MaxWait: time.Minute}))
+	must(0, client.SendAsync(ctx, out, Record{}, nil))
+	must(0, onAnotherGoroutine(ctx, func(ctx context.Context) error {
+		return client.Consume(ctx, topic, topic+"2", func(ctx context.Context, _ *Record) error {
+			expectEqual(t, client.Flush(ctx) != nil, true)
+			return ErrStop
+		})
+	}))
+	expectLoss(t, consumer.Commit(ctx), out)
+	must(0, consumer.Close(ctx))
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestAHelperOfPollMayFlushAndTheLoopStillGetsTheFailure(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
+	for _, loopFlushes := range []bool{true, false} {
+		must(consumer.Poll(ctx, BatchOptions{MaxRecords: 1, MaxWait: time.Minute}))
+		must(0, client.SendAsync(ctx, out, Record{}, nil))
+		expectEqual(t, onAnotherGoroutine(ctx, client.Flush) != nil, true)
+		if loopFlushes {
+			expectEqual(t, client.Flush(ctx) != nil, true)
+		}
+		must(0, consumer.Commit(ctx))
+	}
+	must(0, consumer.Close(ctx))
+	expectLeftAt(t, client, topic, 2)
+	expectError(t, client.Close(ctx), nil)
+}
+
+func TestATransactionWaitsForPlainSends(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic)
+	err := consumer.RunTransactions(ctx, TransactionOptions{MaxRecords: 1}, func(ctx context.Context, _ *Transaction, records []Record) error {
+		if records[0].Offset == 0 {
+			return client.SendAsync(ctx, out, Record{Key: []byte("key")}, nil)
+		}
+		expectEqual(t, client.Stats().Sent, 4)
+		return client.SendAsync(ctx, out, Record{}, nil)
+	})
+	expectLoss(t, err, out)
+	expectLeftAt(t, client, topic, 1)
+}

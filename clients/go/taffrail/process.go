@@ -153,8 +153,9 @@ func (p *pool) dispatch(ctx context.Context, next job) {
 		p.workers.Go(func() {
 			p.consumer.workers.enter()
 			defer p.consumer.workers.exit()
+			goroutine := goroutineID()
 			for each := range jobs {
-				p.work(ctx, each, jobs)
+				p.work(ctx, each, jobs, goroutine)
 			}
 		})
 	}
@@ -165,7 +166,7 @@ func (p *pool) dispatch(ctx context.Context, next job) {
 var errNoReturn = errors.New("taffrail: a handler ended its goroutine without a result")
 
 // work makes one attempt, without the lock.
-func (p *pool) work(ctx context.Context, j job, worker chan job) {
+func (p *pool) work(ctx context.Context, j job, worker chan job, goroutine string) {
 	result := outcome{err: errNoReturn}
 	defer func() {
 		panicked := recover()
@@ -194,6 +195,6 @@ func (p *pool) work(ctx context.Context, j job, worker chan job) {
 	}
 	record.copyBytes()
 	maySkip := p.failures.policy.OnFailure == Skip
-	err := p.consumer.subscription.outputs.during(ctx, maySkip, func(ctx context.Context) error { return p.handle(ctx, &record) })
+	err := p.consumer.subscription.outputs.duringOn(ctx, goroutine, maySkip, func(ctx context.Context) error { return p.handle(ctx, &record) })
 	result = p.failures.after(ctx, err, j.failures, j.lane.loan, j.chunk, j.index)
 }

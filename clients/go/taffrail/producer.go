@@ -35,8 +35,8 @@ type producer struct {
 	finished   []*batch        // their callbacks have not run yet
 	pending    map[*batch]bool // until they have
 	lookups    map[string]*lookup
-	unobserved *Error // first failure since the last flush that no caller has learnt of
-	serial     uint64 // of the latest SendAsync
+	unobserved *Error        // first failure since the last flush that no caller has learnt of
+	serial     atomic.Uint64 // of the latest SendAsync; may be read without the lock
 	outputs    map[*outputs]bool
 	progress   signal // for outputs.wait
 	committing bool   // a callback waits for a commit
@@ -102,12 +102,19 @@ func (p *producer) hurry() (batches, parked []chan struct{}) {
 
 func (p *producer) takeUnobserved() error { return p.takeFailure(context.Background()) }
 
-// takeFailure returns a failure that is new to the program, or to the handler with this context.
+// takeFailure returns a failure that is new to the program, or to the calling handler or loop.
 func (p *producer) takeFailure(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	caller, isInLoop := flusher{ctx: ctx}, false
+	if len(p.outputs) > 0 {
+		caller.goroutine = goroutineID()
+	}
 	for each := range p.outputs {
-		p.unobserved = cmp.Or(p.unobserved, each.onFlushed(ctx))
+		isInLoop = isInLoop || caller.belongsTo(each)
+	}
+	for each := range p.outputs {
+		p.unobserved = cmp.Or(p.unobserved, each.onFlushed(caller, isInLoop))
 	}
 	err := p.unobserved
 	if p.unobserved = nil; err != nil {

@@ -77,16 +77,6 @@ func recovering[T any](logger *slog.Logger, handle func(context.Context, T) erro
 	}
 }
 
-// guarded adapts a handler that runs on the caller's goroutine.
-func guarded[T any](f *failures, handle func(context.Context, T) error) func(context.Context, T) error {
-	adapted, id, outputs := underPolicy(f, handle), goroutineID(), f.consumer.subscription.outputs
-	return func(ctx context.Context, input T) error {
-		outputs.serialHandler.Store(&id)
-		defer outputs.serialHandler.Store(nil)
-		return adapted(ctx, input)
-	}
-}
-
 // underPolicy adapts a handler to the policy. A panic is a failed attempt only with a dead-letter topic,
 // which lets the consumer pass the record without losing it.
 func underPolicy[T any](f *failures, handle func(context.Context, T) error) func(context.Context, T) error {

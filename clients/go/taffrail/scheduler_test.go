@@ -94,5 +94,6 @@ func TestTheBackoffDoublesAndLaterSpendsNoAttempt(t *testing.T) {
 	expectEqual(t, skipping.judge(io.EOF, 2).action, Skip)
 	expectEqual(t, skipping.judge(fmt.Errorf("busy: %w", RetryLater(time.Minute)), 2), verdict{KeepTrying, time.Minute, 2})
 	expectEqual(t, skipping.judge(RetryLater(0), 0), verdict{KeepTrying, time.Second, 0})
+	expectEqual(t, skipping.judge(RetryLater(-time.Minute), 2), verdict{KeepTrying, 4 * time.Second, 2})
 	expectEqual(t, patient.judge(io.EOF, 1000), verdict{KeepTrying, maxBackoff, 1001})
 }

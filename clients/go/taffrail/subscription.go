@@ -280,6 +280,11 @@ func (s *subscription) awaitOutputs(ctx context.Context, requests []*pb.ConsumeR
 	for _, request := range requests {
 		request.Commits, request.Released, request.Seek = nil, nil, nil
 	}
+	s.onLoss(loss)
+}
+
+// onLoss ends the loop after the failure of an output.
+func (s *subscription) onLoss(loss *Error) {
 	s.update(func(in *inbox) {
 		if !s.isLost {
 			s.isLost = true

@@ -249,6 +249,8 @@ type TransactionHandler func(ctx context.Context, tx *Transaction, records []Rec
 // transaction. So each record takes effect exactly once, although the handler may get it again:
 // after an abort or an outage, the consumer continues at the group's positions. Any other error ends
 // the run. It cannot be combined with [Retrying], [Consumer.Commit] or [Consumer.Seek].
+//
+// Each commit first waits for the records of [Client.SendAsync], which are stored at least once.
 func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptions, handle TransactionHandler) error {
 	if handle == nil {
 		return errNoHandler
@@ -259,7 +261,7 @@ func (c *Consumer) RunTransactions(ctx context.Context, options TransactionOptio
 	w := newTransactionWriter(c.client, c.group, options)
 	defer w.closeBriefly(context.WithoutCancel(ctx))
 	prepare := func(ctx context.Context) error { return c.takeName(ctx, &w) }
-	watched := &handlerContext{Context: ctx, end: watchEnd(ctx, c.subscription.logger)}
+	watched := &handlerContext{Context: c.subscription.outputs.forHandler(ctx), end: watchEnd(ctx, c.subscription.logger)}
 	defer watched.end.unwatch()
 	aborts := 0
 	return c.inTurns(ctx, transacting, cmp.Or(options.MaxRecords, 1_000), prepare, func(l *loan, earlier postponement) error {
@@ -313,11 +315,39 @@ func mayGoOn(err error) bool {
 	return ok && (failure.Reason == "TRANSACTION_ABORTED" || failure.MaybeStored)
 }
 
+// awaitPlainSends waits for the client's records from SendAsync, as any other commit of an input does.
+func (s *subscription) awaitPlainSends(ctx context.Context) (err error) {
+	if s.outputs.mark(); !s.outputs.isUsed() {
+		return nil
+	}
+	loss := s.outputs.wait(ctx)
+	if loss == nil && ctx.Err() != nil { // the last commit gets as much time as in Run
+		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
+		defer cancel()
+		if loss = s.outputs.wait(last); loss == nil && last.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	if loss != nil {
+		s.onLoss(loss)
+		return loss
+	}
+	s.locked(func(*inbox) {
+		if s.closing { // failures are no longer noted
+			err = ErrAbort
+		}
+	})
+	return err
+}
+
 // transact commits. With ErrAbort, it makes the consumer continue at the group's positions.
 func (c *Consumer) transact(ctx context.Context, w *transactionWriter, tx *Transaction, l *loan) error {
 	records, refusal := tx.end()
 	if refusal != nil {
 		return refusal
+	}
+	if err := c.subscription.awaitPlainSends(ctx); err != nil {
+		return err
 	}
 	request, memberID := &pb.TransactRequest{Records: records}, ""
 	c.subscription.locked(func(in *inbox) {
