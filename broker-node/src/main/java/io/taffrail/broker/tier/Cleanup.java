@@ -7,7 +7,6 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.ManifestUpdate;
-import io.taffrail.tier.write.ReturnedHistory;
 import io.taffrail.tier.write.Sweep;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +28,12 @@ final class Cleanup {
     /** Time after which a sweep is repeated that has failed or found an object missing. */
     private static final Duration SWEEP_AGAIN = Duration.ofMinutes(1);
 
+    /**
+     * Time until a second sweep, for PUTs that were in progress during the first. The daily sweep
+     * would take them for a backup if their records had expired by then.
+     */
+    private static final Duration LATE_PUTS_WITHIN = Duration.ofMinutes(10);
+
     private final PartitionTier tier;
     private final StoreWork work;
     private final Clock clock;
@@ -36,16 +41,15 @@ final class Cleanup {
     private final Trouble trouble;
     private List<ObjectKey> obsolete = List.of();
     private boolean sweepsAfterCommit = true; // the objects of former leaders lie below it then
+    private boolean sweepsTwice;
     private long sweepNanos;
     private long lookedNanos;
     private volatile List<ObjectKey> missing = List.of();
     private volatile Optional<ObjectKey> returned = Optional.empty();
-    private volatile long clearedOffset;
+    private volatile Sweep.Cleared cleared; // null until this leader has seen a manifest
     private long offsetToNote;
     private boolean hasSwept;
     private boolean hasBacklog = true; // of deletions, which only a sweep finds
-
-    private record Swept(List<ObjectKey> missing, Optional<ObjectKey> returned) {}
 
     Cleanup(PartitionTier tier, StoreWork work, int leaderEpoch) {
         this.tier = tier;
@@ -82,6 +86,7 @@ final class Cleanup {
             offsetToNote = written.manifest().getLogStartOffset();
         }
         if (sweepsAfterCommit || written.needsSweep() || !missing.isEmpty()) {
+            sweepsTwice |= sweepsAfterCommit;
             sweepsAfterCommit = false;
             sweepIn(Duration.ZERO);
         }
@@ -93,6 +98,9 @@ final class Cleanup {
                 || !ObjectKey.of(committed).name().tierId().equals(facts.tier().tierId())) {
             return;
         }
+        if (cleared == null) {
+            cleared = Sweep.Cleared.notedIn(committed);
+        }
         if (!trouble.mayTry()) {
             return; // the sweep that follows each failure finds the obsolete objects too
         }
@@ -102,7 +110,7 @@ final class Cleanup {
             lookedNanos = clock.nanoTime();
             sweepIn(SWEEP_AGAIN);
             work.upload(
-                    () -> sweep(facts.tier(), committed),
+                    () -> Sweep.partition(tier.objects(), facts.tier(), committed, cleared),
                     swept -> onSwept(swept, committed),
                     trouble);
         } else if (!obsolete.isEmpty()) {
@@ -143,33 +151,25 @@ final class Cleanup {
         }
     }
 
-    /** Deletes nothing while a backup lies beside the partition. Blocks. */
-    private Swept sweep(TopicTier place, TierManifest committed) throws StoreException {
-        Optional<ObjectKey> found =
-                ReturnedHistory.find(
-                        tier.objects(),
-                        place,
-                        committed,
-                        Math.max(clearedOffset, committed.getClearedOffset()));
-        return new Swept(
-                found.isPresent()
-                        ? Sweep.missing(tier.objects(), place, committed)
-                        : Sweep.partition(tier.objects(), place, committed),
-                found);
-    }
-
-    private void onSwept(Swept swept, TierManifest committed) {
-        missing = swept.missing;
-        returned = swept.returned;
+    private void onSwept(Sweep.Result swept, TierManifest committed) {
+        missing = swept.missing();
+        returned = swept.returned();
         hasSwept = true;
         onDeleted(committed, returned.isPresent());
-        sweepIn(missing.isEmpty() && returned.isEmpty() ? interval : SWEEP_AGAIN);
+        if (missing.isEmpty() && returned.isEmpty()) {
+            sweepIn(sweepsTwice ? LATE_PUTS_WITHIN : interval);
+            sweepsTwice = false;
+        } else {
+            sweepIn(SWEEP_AGAIN);
+        }
     }
 
     private void onDeleted(TierManifest committed, boolean leavesBacklog) {
         hasBacklog = leavesBacklog;
         if (!hasBacklog) {
-            clearedOffset = committed.getLogStartOffset();
+            cleared =
+                    new Sweep.Cleared(
+                            committed.getLogStartOffset(), ObjectKey.of(committed).name());
         }
     }
 
@@ -211,14 +211,14 @@ final class Cleanup {
         return hasSwept && missing.isEmpty();
     }
 
-    /** Returns the manifest of a backup that was put back. Any thread. */
+    /** Returns the key up to which an operator can delete what was put back. Any thread. */
     Optional<ObjectKey> returned() {
         return returned;
     }
 
-    /** Returns the log start below which this leader has deleted all objects. Any thread. */
+    /** Returns the log start below which all objects were deleted. Any thread. */
     long clearedOffset() {
-        return clearedOffset;
+        return cleared == null ? 0 : cleared.offset();
     }
 
     /**
@@ -226,7 +226,7 @@ final class Cleanup {
      * no upload follows.
      */
     boolean needsNote(TierManifest committed) {
-        return committed.getClearedOffset() < offsetToNote && offsetToNote <= clearedOffset;
+        return committed.getClearedOffset() < offsetToNote && offsetToNote <= clearedOffset();
     }
 
     Trouble trouble() {

@@ -195,11 +195,12 @@ public final class TierHealth {
         return notices;
     }
 
-    private static HealthProblem returned(PartitionTier tier, ObjectKey manifest) {
+    private static HealthProblem returned(PartitionTier tier, ObjectKey last) {
         return HealthKind.TIER_OBJECTS_KEPT.problem(
-                "deleted records of %s were put back into the store".formatted(tier.partition()),
-                "they stay, but this topic cannot read them. Copy the backup to another place, and restore it in a second cluster. To let them go, delete "
-                        + tier.objects().describe(manifest));
+                "the store keeps deleted records of %s".formatted(tier.partition()),
+                "they were put back, or an upload arrived late. This topic cannot read them: copy the backup to another place, and restore it in a second cluster. To let them go, delete "
+                        + tier.objects().describe(last)
+                        + " and those with lower names in the same folder. The topic needs the higher ones");
     }
 
     private HealthProblem storeProblem(String failure, Duration lag) {

@@ -8,6 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /** Object store that all brokers share. Has faults, and reports each change to a listener. */
@@ -15,10 +17,12 @@ final class SimBucket extends ForwardingStore {
     private final SimulatedStore store;
     private final Listener listener;
     private final List<Map.Entry<String, byte[]>> heldPuts = new ArrayList<>();
+    private final Set<String> lateKeys = new TreeSet<>();
     private boolean holdsPuts;
     private Predicate<String> isDropped = key -> false;
     private Predicate<String> isUnreadable = key -> false;
     private Predicate<String> losesAnswer = key -> false;
+    private Predicate<String> isUndeletable = key -> false;
     private boolean damages;
     private int failures;
     private int damagedDownloads;
@@ -55,6 +59,11 @@ final class SimBucket extends ForwardingStore {
     /** Sets the keys that can be written but not read, as without {@code kms:Decrypt}. */
     void refuseReads(Predicate<String> keys) {
         isUnreadable = keys;
+    }
+
+    /** Sets the keys whose DELETEs fail without an effect. */
+    void refuseDeletes(Predicate<String> keys) {
+        isUndeletable = keys;
     }
 
     /** Sets the keys whose PUTs take effect and then fail, as when a gateway times out. */
@@ -106,6 +115,7 @@ final class SimBucket extends ForwardingStore {
 
     /** Stores the PUTs that have timed out, and returns their number. The store may fail some. */
     int finishLatePuts() {
+        Set<String> before = Set.copyOf(keys());
         int count = store.finishLatePuts();
         for (Map.Entry<String, byte[]> held : heldPuts) {
             try {
@@ -116,8 +126,19 @@ final class SimBucket extends ForwardingStore {
             }
         }
         heldPuts.clear();
+        keys().stream().filter(key -> !before.contains(key)).forEach(lateKeys::add);
         listener.onLatePuts();
         return count;
+    }
+
+    /** Notes a PUT that has not timed out, but whose sender is late. */
+    void noteLate(String key) {
+        lateKeys.add(key);
+    }
+
+    /** Returns the present objects that late PUTs have stored. */
+    List<String> lateKeys() {
+        return keys().stream().filter(lateKeys::contains).toList();
     }
 
     void heal() {
@@ -178,6 +199,7 @@ final class SimBucket extends ForwardingStore {
 
     @Override
     public void delete(String key) throws StoreException {
+        failIf(isUndeletable.test(key));
         try {
             store.delete(key);
         } finally {

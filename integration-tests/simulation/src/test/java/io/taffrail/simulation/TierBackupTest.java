@@ -19,6 +19,7 @@ import io.taffrail.tier.store.Content;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
@@ -106,6 +107,10 @@ final class TierBackupTest {
     }
 
     private List<String> findings() {
+        return health().stream().map(HealthProblem::getKind).toList();
+    }
+
+    private List<HealthProblem> health() {
         List<HealthVerdict> verdicts = new ArrayList<>();
         cluster.require(
                 "health",
@@ -124,7 +129,6 @@ final class TierBackupTest {
         return Stream.concat(
                         verdicts.get(0).getProblemsList().stream(),
                         verdicts.get(0).getNoticesList().stream())
-                .map(HealthProblem::getKind)
                 .toList();
     }
 
@@ -155,21 +159,99 @@ final class TierBackupTest {
         assertThat(findings()).doesNotContain("tier_objects_kept");
     }
 
-    @Test
-    void aBackupBesideALiveTopicStaysUntilItsManifestIsDeleted() throws IOException {
-        String manifest = keys(".manifest").get(0);
+    private void expireAll() {
         set("retention.ms", "1000");
         assertThat(keys(".data")).isEmpty();
+    }
+
+    @Test
+    void aBackupBesideALiveTopicStaysUntilItsDataIsDeleted() throws IOException {
+        String manifest = keys(".manifest").get(0);
+        expireAll();
         putBack(backup.keys());
 
         restart();
 
         assertThat(bucket.keys()).containsAll(backup.keys());
-        assertThat(findings()).contains("tier_objects_kept");
         bucket.delete(manifest);
         settle();
+        assertThat(keys(".data")).isEqualTo(data);
+        assertThat(health())
+                .singleElement()
+                .asString()
+                .contains("tier_objects_kept", data.get(data.size() - 1));
+        for (String key : data) {
+            bucket.delete(key);
+        }
+        settle();
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aBackupStaysIfSweepsMeetItsCopyHalfWay() throws IOException {
+        List<String> copied = new ArrayList<>(data);
+        Collections.reverse(copied);
+        copied.add(1, keys(".manifest").get(0));
+        expireAll();
+
+        for (String key : copied) {
+            putBack(List.of(key));
+            cluster.runFor(Duration.ofSeconds(3));
+        }
+
+        assertThat(bucket.keys()).containsAll(copied);
+        assertThat(findings()).containsExactly("tier_objects_kept");
+    }
+
+    @Test
+    void objectsOfAFormerTierStayWithAManifestOfThePresentOne() throws IOException {
+        deleteTopic();
+        putBack(backup.keys());
+        restore(RestoreTopicRequest.newBuilder());
+        backup = bucket.snapshot();
+        List<String> copied = List.of(data.get(1), keys(".manifest").get(0));
+        expireAll();
+
+        putBack(copied);
+        settle();
+
+        assertThat(bucket.keys()).containsAll(copied);
+        assertThat(findings()).containsExactly("tier_objects_kept");
+        bucket.delete(copied.get(1));
+        settle();
         assertThat(keys(".data")).isEmpty();
-        assertThat(findings()).doesNotContain("tier_objects_kept");
+    }
+
+    @Test
+    void aLeaderSweepsWhatItsPredecessorHadNoTimeToDelete() throws IOException {
+        set("retention.bytes", "1500");
+        List<String> left = keys(".data");
+        assertThat(left).isNotEmpty().doesNotContain(data.get(0));
+        bucket.refuseDeletes(key -> true);
+        set("retention.ms", "1000");
+        assertThat(keys(".data")).isEqualTo(left);
+
+        broker.kill();
+        bucket.refuseDeletes(key -> false);
+        broker.start();
+        cluster.require("the broker is ready", broker::isReady);
+        settle();
+
+        assertThat(keys(".data")).isEmpty();
+        assertThat(findings()).isEmpty();
+    }
+
+    @Test
+    void aRestoreRetriesATransientError() throws IOException {
+        deleteTopic();
+        putBack(backup.keys());
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        bucket.refuseReads(key -> key.endsWith(".data") && !hasFailed.getAndSet(true));
+
+        restore(RestoreTopicRequest.newBuilder());
+
+        assertThat(hasFailed).isTrue();
+        assertThat(cluster.image().topic(TOPIC)).isPresent();
     }
 
     @Test

@@ -168,4 +168,38 @@ final class TierRequestsTest {
         cluster.runFor(ROUND);
         assertThat(bucket.keys()).noneMatch(key -> key.endsWith(".data"));
     }
+
+    @Test
+    void aFailedUploadIsSweptWithoutBeingRead() {
+        start(13_000);
+        writeSegment();
+        cluster.runFor(ROUND.multipliedBy(2));
+        bucket.refuseReads(key -> key.endsWith(".data"));
+        writeSegment();
+        cluster.runFor(ROUND);
+        assertThat(bucket.keys()).anyMatch(key -> key.endsWith(".data"));
+
+        cluster.runFor(ROUND);
+        assertThat(bucket.keys()).noneMatch(key -> key.endsWith(".data"));
+    }
+
+    /** The daily sweep would keep it if its records had expired by then. */
+    @Test
+    void aPutOfAFormerLeaderThatMissesTheFirstSweepIsSweptWithinMinutes() {
+        start(-1);
+        bucket.holdPuts(true);
+        writeSegment();
+        cluster.require("a PUT is late", bucket::hasHeldPuts);
+        broker.kill();
+        bucket.holdPuts(false);
+        broker.start();
+        cluster.runFor(ROUND);
+        assertAllIsUploadedWithoutGarbage();
+        bucket.finishLatePuts();
+        assertThat(cluster.tiers().invariants().garbage()).isNotEmpty();
+
+        cluster.runFor(Duration.ofMinutes(10));
+
+        assertAllIsUploadedWithoutGarbage();
+    }
 }

@@ -51,7 +51,7 @@ record LooseObjects(PartitionObjects objects, Map<ObjectKey, Long> sizes) {
         return nodes;
     }
 
-    private Optional<TierNode> read(ObjectKey key) throws StoreException {
+    Optional<TierNode> read(ObjectKey key) throws StoreException {
         long size = sizes.get(key);
         if (size < TAIL_BYTES) {
             return Optional.empty();

@@ -22,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -163,6 +164,15 @@ public record PartitionObjects(ObjectStore store, int partition) {
     /** Returns the data objects of a page. */
     public List<TierNode> page(TierNode page) throws StoreException {
         return index(page, TierPage.parser()).getNodesList();
+    }
+
+    /**
+     * Describes a data object from its own footer. Returns empty if it is missing or damaged.
+     *
+     * @param bytes size of the object
+     */
+    public Optional<TierNode> nodeOf(ObjectKey key, long bytes) throws StoreException {
+        return new LooseObjects(this, Map.of(key, bytes)).read(key);
     }
 
     public TierFooter footer(TierNode object) throws StoreException {

@@ -3,74 +3,81 @@ package io.taffrail.tier.write;
 
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
-import io.taffrail.model.tier.TopicTier;
+import io.taffrail.model.tier.ObjectName;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
- * Search for a backup that was put back beside a live topic (S6). Single objects prove nothing,
- * because a PUT that has timed out may arrive after its object has expired. A manifest together
- * with its oldest objects does. Blocks.
+ * Search for objects that were put back beside a live topic (S6). For one thread. Blocks.
+ *
+ * <p>Suppose a leader has deleted all objects below offset 200, and the log now starts at 300. An
+ * object that ends at 300 was left by a crash or a failed upload. One that ends at 200 has appeared
+ * after the deletion: it comes from a backup, or from a very late PUT, which looks the same.
+ *
+ * @param unneeded objects that a sweep is about to delete, with their sizes, in the order of their
+ *     names in each folder
  */
-public final class ReturnedHistory {
-    private static final int WITNESSES = 3;
-
-    private ReturnedHistory() {}
+record ReturnedHistory(
+        PartitionObjects objects, Sweep.Cleared cleared, Map<ObjectKey, Long> unneeded) {
+    /** Offsets rise with the names, so one would do, but a copy in progress has no footer yet. */
+    private static final int FOOTERS = 3;
 
     /**
-     * Returns a manifest whose deleted records are in the store again.
-     *
-     * @param clearedOffset log start below which all objects were deleted
+     * Returns empty if nothing was put back. Otherwise returns a key up to which an operator can
+     * delete the objects of its folder, to let the sweeps continue.
      */
-    public static Optional<ObjectKey> find(
-            PartitionObjects objects, TopicTier tier, TierManifest committed, long clearedOffset)
-            throws StoreException {
-        if (clearedOffset == 0) {
+    Optional<ObjectKey> find(Set<ObjectKey> needed) throws StoreException {
+        if (cleared.offset() == 0) {
             return Optional.empty();
         }
-        List<ObjectKey> manifests = new ArrayList<>();
-        // A former tier proves nothing: it has kept its objects until it was taken over.
-        objects.forEachKey(
-                ObjectKey.Kind.MANIFEST.folderIn(tier.tierId(), objects.partition()),
-                manifests::add);
-        manifests.remove(ObjectKey.of(committed));
-        for (ObjectKey key : manifests) {
-            List<TierNode> deleted =
-                    objects.intactManifest(key.name()).stream()
-                            .flatMap(found -> found.getNodesList().stream())
-                            .filter(
-                                    node ->
-                                            node.getExtent().getEndOffset() <= clearedOffset
-                                                    && tier.owned()
-                                                            .contains(
-                                                                    objects.keyOf(node)
-                                                                            .name()
-                                                                            .tierId()))
-                            .limit(WITNESSES)
-                            .toList();
-            if (!deleted.isEmpty() && exist(objects, deleted)) {
+        Optional<ObjectKey> data = findData(needed);
+        return data.isPresent() ? data : findManifest();
+    }
+
+    /** Looks only at the present tier: the cleared offset also rises while others are spared. */
+    private Optional<ObjectKey> findData(Set<ObjectKey> needed) throws StoreException {
+        ObjectName limit =
+                needed.stream()
+                        .map(ObjectKey::name)
+                        .reduce(cleared.manifest(), (a, b) -> b.isBefore(a) ? b : a);
+        List<ObjectKey> oldest = unneededBefore(limit, ObjectKey.Kind.DATA);
+        for (ObjectKey key : oldest.subList(0, Math.min(FOOTERS, oldest.size()))) {
+            if (objects.nodeOf(key, unneeded.get(key)).filter(this::isCleared).isPresent()) {
+                return Optional.of(oldest.get(oldest.size() - 1));
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Finds a manifest of the present tier that is back with an object, also of a former tier. */
+    private Optional<ObjectKey> findManifest() throws StoreException {
+        for (ObjectKey key : unneededBefore(cleared.manifest(), ObjectKey.Kind.MANIFEST)) {
+            List<TierNode> nodes =
+                    objects.intactManifest(key.name())
+                            .map(TierManifest::getNodesList)
+                            .orElse(List.of());
+            if (nodes.stream()
+                    .filter(this::isCleared)
+                    .map(objects::keyOf)
+                    .anyMatch(unneeded::containsKey)) {
                 return Optional.of(key);
             }
         }
         return Optional.empty();
     }
 
-    private static boolean exist(PartitionObjects objects, List<TierNode> nodes)
-            throws StoreException {
-        try {
-            for (TierNode node : nodes) {
-                var unused = objects.section(node, node.getIndex());
-            }
-            return true;
-        } catch (StoreException e) {
-            if (!e.isOfObject()) {
-                throw e;
-            }
-            return e.kind() != StoreException.Kind.MISSING;
-        }
+    private List<ObjectKey> unneededBefore(ObjectName limit, ObjectKey.Kind kind) {
+        return unneeded.keySet().stream()
+                .filter(key -> key.kind() == kind && key.name().isBefore(limit))
+                .toList();
+    }
+
+    private boolean isCleared(TierNode node) {
+        return node.getExtent().getEndOffset() <= cleared.offset();
     }
 }

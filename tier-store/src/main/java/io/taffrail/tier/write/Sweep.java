@@ -6,14 +6,18 @@ import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.bucket.Listing;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,70 +29,114 @@ import org.slf4j.LoggerFactory;
 public final class Sweep {
     private static final Logger LOG = LoggerFactory.getLogger(Sweep.class);
 
-    private Sweep() {}
+    /**
+     * Log start below which all objects were deleted.
+     *
+     * @param manifest committed manifest whose log start is at least the offset. Later objects are
+     *     never below the offset, so a sweep need not read a failed upload, which may be unreadable
+     */
+    public record Cleared(long offset, ObjectName manifest) {
+        public static Cleared notedIn(TierManifest committed) {
+            return new Cleared(committed.getClearedOffset(), ObjectKey.of(committed).name());
+        }
+    }
 
     /**
-     * Deletes the objects of a partition that were named before a committed manifest, or in a tier
-     * that it has taken over, and that it does not need.
+     * Findings of a sweep.
      *
-     * @return the objects that the manifest needs and that the store lacks, itself included
+     * @param missing objects that the manifest needs and that the store lacks, itself included
+     * @param returned present if nothing was deleted, because objects were put back. No manifest
+     *     needs this key, or those before it in its folder
      */
+    public record Result(List<ObjectKey> missing, Optional<ObjectKey> returned) {}
+
+    private Sweep() {}
+
+    /** Sweeps with the cleared offset that the manifest notes, and returns the missing objects. */
     public static List<ObjectKey> partition(
             PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
-        return run(objects, tier, committed, tiersOf(tier, committed));
+        return partition(objects, tier, committed, Cleared.notedIn(committed)).missing();
     }
 
-    /** Returns the same as {@link #partition}, but deletes nothing. */
-    public static List<ObjectKey> missing(
-            PartitionObjects objects, TopicTier tier, TierManifest committed)
-            throws StoreException {
-        return run(objects, tier, committed, List.of());
-    }
-
-    /** Returns the tiers in which a sweep deletes. */
-    private static List<TierId> tiersOf(TopicTier tier, TierManifest committed) {
-        return committed.getLogStartOffset() < committed.getSweepFormerFromOffset()
-                ? List.of(tier.tierId())
-                : tier.owned();
-    }
-
-    private static List<ObjectKey> run(
-            PartitionObjects objects, TopicTier tier, TierManifest committed, List<TierId> swept)
+    /**
+     * Deletes the objects of a partition that were named before a committed manifest, or in a tier
+     * that it has taken over, and that it does not need. Deletes none if some were put back.
+     */
+    public static Result partition(
+            PartitionObjects objects, TopicTier tier, TierManifest committed, Cleared cleared)
             throws StoreException {
         TakeOverMarker.requireNone(objects.store(), tier.tierId(), committed.getTopic().getName());
-        AtomicLong deleted = new AtomicLong();
-        ObjectName limit = ObjectKey.of(committed).name();
-        Set<ObjectKey> unseen = needs(objects, committed);
-        Set<ObjectKey> needed = Set.copyOf(unseen);
-        // Manifests first, so that none is left without its objects.
+        Set<ObjectKey> needed = needs(objects, committed);
+        // One listing serves the search and the deletion, because a copy may begin between two.
+        Map<ObjectKey, Long> listed = list(objects, tier, needed);
+        List<ObjectKey> missing = needed.stream().filter(key -> !listed.containsKey(key)).toList();
+        Map<ObjectKey, Long> unneeded = new LinkedHashMap<>(listed);
+        unneeded.keySet().removeIf(key -> needed.contains(key) || !reaches(key, tier, committed));
+        Optional<ObjectKey> returned = new ReturnedHistory(objects, cleared, unneeded).find(needed);
+        if (returned.isEmpty()) {
+            List<ObjectKey> deleted = new ArrayList<>();
+            try {
+                for (ObjectKey key : unneeded.keySet()) {
+                    objects.store().delete(key.toString());
+                    deleted.add(key);
+                }
+            } finally {
+                log(deleted, tier, committed, cleared);
+            }
+        }
+        return new Result(missing, returned);
+    }
+
+    /** Lists the manifests first, so that no deletion leaves one without its objects. */
+    private static Map<ObjectKey, Long> list(
+            PartitionObjects objects, TopicTier tier, Set<ObjectKey> needed) throws StoreException {
+        Map<ObjectKey, Long> sizes = new LinkedHashMap<>();
         for (ObjectKey.Kind kind : List.of(ObjectKey.Kind.MANIFEST, ObjectKey.Kind.DATA)) {
             for (TierId tierId :
                     kind == ObjectKey.Kind.DATA ? withNeeded(tier.owned(), needed) : tier.owned()) {
-                objects.forEachKey(
+                Listing.forEach(
+                        objects.store(),
                         kind.folderIn(tierId, objects.partition()),
-                        key -> {
-                            unseen.remove(key);
-                            if (!needed.contains(key)
-                                    && swept.contains(tierId)
-                                    && (key.name().isBefore(limit)
-                                            || !tierId.equals(tier.tierId()))) {
-                                objects.store().delete(key.toString());
-                                if (key.kind() == ObjectKey.Kind.DATA) {
-                                    deleted.incrementAndGet();
-                                }
-                            }
-                        });
+                        listed ->
+                                ObjectKey.parse(listed.key())
+                                        .ifPresent(key -> sizes.put(key, listed.bytes())));
             }
         }
-        if (deleted.get() > 0) {
-            LOG.info(
-                    "{}-{}: deleted {} objects that had expired or were left by failed uploads. Objects from a backup stay only together with their manifest",
-                    committed.getTopic().getName(),
-                    objects.partition(),
-                    deleted.get());
+        return sizes;
+    }
+
+    /** Returns whether a sweep may delete an object that the manifest does not need. */
+    private static boolean reaches(ObjectKey key, TopicTier tier, TierManifest committed) {
+        TierId tierId = key.name().tierId();
+        if (tierId.equals(tier.tierId())) {
+            return key.name().isBefore(ObjectKey.of(committed).name());
         }
-        return List.copyOf(unseen);
+        return tier.owned().contains(tierId)
+                && committed.getLogStartOffset() >= committed.getSweepFormerFromOffset();
+    }
+
+    private static void log(
+            List<ObjectKey> deleted, TopicTier tier, TierManifest committed, Cleared cleared) {
+        if (deleted.isEmpty()) {
+            return;
+        }
+        String partition = committed.getTopic().getName() + "-" + committed.getPartition();
+        List<ObjectKey> data =
+                deleted.stream().filter(key -> key.kind() != ObjectKey.Kind.MANIFEST).toList();
+        LOG.info(
+                "{}: deleted {} data objects and {} manifests that had expired or were left by failed uploads",
+                partition,
+                data.size(),
+                deleted.size() - data.size());
+        long former =
+                data.stream().filter(key -> !key.name().tierId().equals(tier.tierId())).count();
+        if (former > 0 && cleared.offset() > 0) {
+            LOG.warn(
+                    "{}: deleted {} expired objects in tiers that this topic has taken over. If you had put them back from a backup, copy the backup to another directory or prefix, and restore it in a second cluster",
+                    partition,
+                    former);
+        }
     }
 
     /**
