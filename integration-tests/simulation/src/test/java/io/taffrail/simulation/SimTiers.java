@@ -91,6 +91,9 @@ final class SimTiers {
             @Override
             public void put(String key, Content content) throws StoreException {
                 requireAlive(broker);
+                if (ObjectKey.parse(key).filter(invariants::isOvertaken).isPresent()) {
+                    bucket.noteLate(key);
+                }
                 super.put(key, content);
             }
 

@@ -13,7 +13,14 @@ import io.taffrail.controller.decide.RecoveryDecision;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.Tiers;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import io.taffrail.tier.write.TierDeletion;
+import io.taffrail.tier.write.TierRemoval;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -148,14 +155,52 @@ final class TierEnding {
     }
 
     /** Checks invariant 4. */
-    private void requireNoGarbage() {
+    void requireNoGarbage() throws StoreException {
         String value = changeSetting();
         await(
                 "each partition commits a manifest",
                 () -> invariants.allManifestsHave(SETTING, value));
         tiers.lateCommits().repeat(); // their manifests end at the same offsets, and are replaced
         cluster.runFor(Duration.ofSeconds(1));
+        deleteKeptLatePuts();
         requireSwept();
+    }
+
+    /**
+     * Acts as the operator whom health tells of late PUTs that look like a backup (S6, S7). All
+     * other garbage is left to the brokers.
+     */
+    private void deleteKeptLatePuts() throws StoreException {
+        SimBucket bucket = tiers.bucket();
+        for (ObjectKey key :
+                bucket.lateKeys().stream().flatMap(key -> ObjectKey.parse(key).stream()).toList()) {
+            if (isKept(key.name().tierId())) {
+                TierRemoval.run(bucket, key.name().tierId(), List.of());
+            } else if (key.kind() == ObjectKey.Kind.DATA && isCleared(key)) {
+                bucket.delete(key.toString());
+            }
+        }
+    }
+
+    private boolean isKept(TierId tierId) throws StoreException {
+        Long retiredMs = cluster.image().tiers().retired().get(tierId);
+        return retiredMs != null
+                && new TierDeletion(tiers.bucket().snapshot(), tierId, retiredMs)
+                        .look()
+                        .equals(Optional.of(TierDeletion.State.KEPT));
+    }
+
+    private boolean isCleared(ObjectKey data) throws StoreException {
+        long offset = invariants.clearedOffsetAfter(data);
+        if (offset == 0) {
+            return false;
+        }
+        ObjectStore store = tiers.bucket().snapshot();
+        int bytes = store.getWhole(data.toString(), Integer.MAX_VALUE).remaining();
+        return new PartitionObjects(store, data.partition())
+                .nodeOf(data, bytes)
+                .filter(node -> node.getExtent().getEndOffset() <= offset)
+                .isPresent();
     }
 
     private void requireSwept() {
@@ -236,7 +281,7 @@ final class TierEnding {
                 () -> cluster.brokers().stream().allMatch(SimBroker::isReady));
     }
 
-    private void restore() {
+    private void restore() throws StoreException {
         SimHistory history = cluster.clients().history();
         awaitAnswers(produce("last", history)); // so that uploads are in progress
         List<String> topics = topics();
@@ -295,7 +340,7 @@ final class TierEnding {
         awaitAnswers(List.of(producer));
     }
 
-    private void continueTopic(SimHistory history) {
+    private void continueTopic(SimHistory history) throws StoreException {
         awaitAnswers(produce("new", history));
         requireNoGarbage();
         readEverything();

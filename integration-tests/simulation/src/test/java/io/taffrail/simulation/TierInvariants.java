@@ -307,6 +307,27 @@ final class TierInvariants implements SimBucket.Listener {
         }
     }
 
+    /** Returns whether an object's tier is retired, or has committed a later manifest. */
+    boolean isOvertaken(ObjectKey key) {
+        return image.tiers().retired().containsKey(key.name().tierId())
+                || partitionAfter(key).isPresent();
+    }
+
+    /** Returns the cleared offset of a committed manifest that is later than an object, or 0. */
+    long clearedOffsetAfter(ObjectKey key) {
+        return partitionAfter(key)
+                .flatMap(this::committed)
+                .map(found -> found.manifest().getClearedOffset())
+                .orElse(0L);
+    }
+
+    private Optional<PartitionEntry> partitionAfter(ObjectKey key) {
+        return partitions().stream()
+                .filter(entry -> entry.partition() == key.partition())
+                .filter(entry -> stateOf(entry).manifest().filter(key.name()::isBefore).isPresent())
+                .findFirst();
+    }
+
     private List<TierId> lineageOf(PartitionEntry entry) {
         return image.tiers().of(entry.topicId()).orElseThrow().lineageOf(entry.partition());
     }
