@@ -10,12 +10,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Decisions on which worker gets which task (Q2, Q4, Q6). */
+/** Decisions on which worker gets which task (Q2, Q4, Q6, Q14). */
 final class Dealing {
+    /** Longest time for which a worker whose process has frozen keeps its lease. */
+    private static final long FROZEN_MS = 30_000;
+
     private final TaskTable table;
     private final Workers workers;
     private final Feeding feeding;
@@ -60,6 +62,7 @@ final class Dealing {
     /** Answers the polls for which there is news, or which have waited long enough. */
     List<Delivery> deal(long nowMs) {
         Map<Worker, Hand> hands = hands();
+        endWithholding(nowMs);
         fill(hands.values(), nowMs);
         List<Delivery> deliveries = new ArrayList<>();
         for (Seat seat : List.copyOf(workers.polling())) {
@@ -95,6 +98,25 @@ final class Dealing {
         return hands;
     }
 
+    /**
+     * Admits the withheld tasks that crowd the workers no more, and counts an attempt for those
+     * that have waited in vain (Q14). The wait outlasts a frozen worker, which so costs only one
+     * attempt.
+     */
+    private void endWithholding(long nowMs) {
+        long waitMs = Math.max(FROZEN_MS, table.settings().timeoutMs().orElse(Long.MAX_VALUE));
+        for (Task task : table.withheld()) {
+            if (!workers.isCrowdedBy(task)) {
+                table.admit(task);
+            } else if (nowMs - task.heldSinceMs >= waitMs) {
+                table.refuse(
+                        task,
+                        grants.next(),
+                        "earlier attempts still run after the queue's timeout");
+            }
+        }
+    }
+
     private static boolean hasRoom(Seat seat) {
         return !seat.worker.stopped
                 && !seat.poll.ends()
@@ -113,17 +135,12 @@ final class Dealing {
                 if (!feeding.openNext()) {
                     open.pollFirst();
                 }
-            } else if (workers.isCrowdedBy(task) || needsLastPlaceOfOthers(task)) {
-                table.withhold(task, grants.next());
+            } else if (workers.isCrowdedBy(task)) {
+                table.withhold(task, nowMs);
             } else {
                 offer(task, open, nowMs);
             }
         }
-    }
-
-    /** Lets a quiet queue risk its last place, because the worker may be what hangs (Q14). */
-    private boolean needsLastPlaceOfOthers(Task task) {
-        return workers.hasOnePlaceBeside(task) && (table.hasWorkBeside(task) || feeding.openNext());
     }
 
     private void offer(Task task, NavigableSet<Hand> open, long nowMs) {
@@ -137,8 +154,7 @@ final class Dealing {
                 task,
                 grants.next(),
                 "the record has %d bytes, but the worker accepts only %d"
-                        .formatted(task.record.bytes(), open.first().seat.poll.maxBytes()),
-                OptionalLong.empty());
+                        .formatted(task.record.bytes(), open.first().seat.poll.maxBytes()));
     }
 
     /** Adds a task to a hand if it fits. A full hand leaves {@code open}. */

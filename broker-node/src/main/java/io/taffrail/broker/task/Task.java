@@ -34,8 +34,11 @@ final class Task {
     Task before; // open task with the same key and the next lower offset, or null
     Task after;
 
-    /** Start of its attempt, by the coordinator's own time. */
+    /** Start of its attempt, also of a withheld one, by the coordinator's own time. */
     long heldSinceMs;
+
+    /** True while it waits for its lost attempts to end (Q14). */
+    boolean isWithheld;
 
     /** Reason for its dead letter. A new coordinator does not know it. */
     String error = "";

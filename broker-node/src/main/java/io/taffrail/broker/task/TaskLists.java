@@ -4,13 +4,15 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.task.StoredTask.State;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Lists of a queue's tasks by the thing that they wait for: their time, a worker, or the dead
- * topic. Those that wait for their record are listed in their lane. Owned by the {@link TaskTable}.
+ * Lists of a queue's tasks by the thing that they wait for: their time, their lost attempts, a
+ * worker, or the dead topic. Those that wait for their record are listed in their lane. Owned by
+ * the {@link TaskTable}.
  */
 final class TaskLists {
     private final NavigableSet<Task> sleeping =
@@ -18,6 +20,7 @@ final class TaskLists {
                     Comparator.<Task>comparingLong(task -> task.dueMs)
                             .thenComparingLong(task -> task.offset)
                             .thenComparing(task -> task.lane.partition));
+    private final Set<Task> withheld = new LinkedHashSet<>();
     private final Set<Task> ready = new LinkedHashSet<>();
     private final Set<Task> readySuspects = new LinkedHashSet<>();
     private final Set<Task> toBury = new LinkedHashSet<>();
@@ -45,6 +48,9 @@ final class TaskLists {
         if (task.state == State.DYING ? task.inTransit : task.before != null) {
             return null;
         }
+        if (task.isWithheld) {
+            return withheld;
+        }
         if (task.dueMs > wallMs) {
             return sleeping;
         }
@@ -68,6 +74,10 @@ final class TaskLists {
     Task nextReady(boolean takesSuspect) {
         Set<Task> from = takesSuspect && !readySuspects.isEmpty() ? readySuspects : ready;
         return from.isEmpty() ? null : from.iterator().next();
+    }
+
+    List<Task> withheld() {
+        return List.copyOf(withheld);
     }
 
     boolean isReady(Task task) {

@@ -154,6 +154,10 @@ final class TaskTable {
         if (task.state == State.DYING) {
             explain(task, "unknown, because the queue's coordinator has changed");
         }
+        if (task.state == State.LAPSED && task.attempts > task.losses) {
+            // An attempt may still run. Its worker needs time to connect and to say so (Q14).
+            task.dueMs = Math.max(task.dueMs, wallMs + Workers.SESSION_MS);
+        }
         link(task);
         if (task.state == State.HELD) {
             attach(task, workers.missing(task.holder.orElseThrow(), nowMs), nowMs);
@@ -244,12 +248,6 @@ final class TaskTable {
         return newest != null && newest.grant.equals(Grant.NONE) && lists.isReady(newest);
     }
 
-    /** Returns whether another task is ready too, or has begun since this one's last attempt. */
-    boolean hasWorkBeside(Task task) {
-        return lists.readyCount() + lists.readySuspectCount() > 1
-                || (newest != null && newest.firstGrant.isAfter(task.grant));
-    }
-
     int readySuspectCount() {
         return lists.readySuspectCount();
     }
@@ -288,6 +286,7 @@ final class TaskTable {
         TaskLists.remove(task);
         keep(task, null);
         task.inTransit = false;
+        task.isWithheld = false;
         if (task.state == State.HELD) {
             Worker worker = workers.holderOf(task);
             worker.held.remove(task.grant);
@@ -327,22 +326,30 @@ final class TaskTable {
     }
 
     /** Counts an attempt that cannot be delivered. */
-    void refuse(Task task, Grant grant, String error, OptionalLong delayMs) {
+    void refuse(Task task, Grant grant, String error) {
         detach(task);
         task.attempts++;
         renew(task, grant);
-        afterFailure(task, State.LAPSED, error, delayMs);
+        afterFailure(task, State.LAPSED, error, OptionalLong.empty());
     }
 
-    /** Counts an attempt without a delivery, and leaves its time to those that still run (Q14). */
-    void withhold(Task task, Grant grant) {
-        long pauseMs =
-                settings.timeoutMs().orElse(0) + settings.backoffMs(task.attempts, task.offset);
-        refuse(
-                task,
-                grant,
-                "earlier attempts still run after the queue's timeout",
-                OptionalLong.of(pauseMs));
+    /** Lets a task wait for its lost attempts, until {@link #admit} or {@link #refuse} (Q14). */
+    void withhold(Task task, long nowMs) {
+        detach(task);
+        task.state = State.LAPSED; // so that a new coordinator waits too
+        task.isWithheld = true;
+        task.heldSinceMs = nowMs;
+        store(task);
+    }
+
+    List<Task> withheld() {
+        return lists.withheld();
+    }
+
+    /** Lets a withheld task wait for a worker again. */
+    void admit(Task task) {
+        detach(task);
+        list(task);
     }
 
     private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {

@@ -66,23 +66,38 @@ final class Workers {
                                                 >= Math.max(1, seat.poll.maxTasks()));
     }
 
-    /** Returns whether lost attempts at one task, which may still run, crowd the workers (Q14). */
+    /**
+     * Returns whether a task must wait for its lost attempts, which may still run (Q14). Of 8
+     * places, one hung job takes 4, a second one 3, and the last place stays free.
+     */
     boolean isCrowdedBy(Task task) {
-        return copiesOf(task) > 1 && crowd(copiesOf(task));
-    }
-
-    /** Returns whether a lost attempt at a task takes one of only two places (Q14). */
-    boolean hasOnePlaceBeside(Task task) {
-        return copiesOf(task) == 1 && crowd(1);
+        int own = copiesOf(task);
+        return own > 0 && ((own > 1 && crowd(own)) || !hasTwoUsablePlaces());
     }
 
     private int copiesOf(Task task) {
         return copies.isEmpty() ? 0 : copies.getOrDefault(recordOf(task.id()), 0);
     }
 
+    /** Returns whether two places are free, or run records that have no lost attempt. */
+    private boolean hasTwoUsablePlaces() {
+        long usable = 0;
+        for (Worker worker : workers.values()) {
+            if (!worker.stopped && usable < 2) {
+                usable += Math.max(0, worker.places - worker.load());
+                usable +=
+                        worker.held.values().stream()
+                                .filter(task -> copiesOf(task) == 0)
+                                .limit(2)
+                                .count();
+            }
+        }
+        return usable >= 2;
+    }
+
     /**
-     * Returns whether all lost attempts together have done so for longer than a handler needs to
-     * end.
+     * Returns whether all lost attempts together have taken half of the places for longer than a
+     * handler needs to end.
      */
     boolean isCrowded() {
         return isCrowded && crowd(losers.size());
@@ -91,7 +106,10 @@ final class Workers {
     private boolean crowd(int attempts) {
         return attempts > 0
                 && 2L * attempts
-                        >= workers.values().stream().mapToLong(worker -> worker.places).sum();
+                        >= workers.values().stream()
+                                .filter(worker -> !worker.stopped)
+                                .mapToLong(worker -> worker.places)
+                                .sum();
     }
 
     private static TaskId recordOf(TaskId id) {

@@ -137,7 +137,7 @@ class SharedWorkersTest {
     void aLateSuccessEndsTheNextAttempt() {
         Client slow = mail.join(1);
         mail.append(0);
-        Client next = mail.join(1);
+        Client next = mail.join(2);
         mail.pass(ATTEMPT_MS);
         assertThat(slow.settle(DONE)).isEmpty();
         assertThat(next.lost).containsExactly(next.tasks.get(0).id());
@@ -172,7 +172,7 @@ class SharedWorkersTest {
 
     @Test
     void aLateSuccessDoesNotCountForAnotherRecordAtItsOffset() {
-        Client worker = mail.join(2);
+        Client worker = mail.join(3);
         mail.append(0);
         mail.topic.truncate(0);
         mail.append(0);
@@ -210,5 +210,96 @@ class SharedWorkersTest {
 
         assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
+    }
+
+    @Test
+    void aHungJobThatIsRedrivenLeavesTheLastPlace() {
+        Client worker = mail.join(8);
+        mail.append(0);
+        mail.pass(5 * ATTEMPT_MS);
+        mail.queue().redrive(mail.deadTopic.id, 1);
+        mail.pass(5 * ATTEMPT_MS);
+        assertThat(worker.tasks).hasSize(7);
+    }
+
+    @Test
+    void twoHungJobsLeaveTheLastPlace() {
+        Client worker = mail.join(8);
+        mail.append(0, 0);
+        mail.pass(5 * ATTEMPT_MS);
+        assertThat(worker.tasks).hasSize(7);
+    }
+
+    @Test
+    void thePlacesOfAStoppedWorkerDoNotCount() {
+        Client stopped = mail.join(8);
+        mail.append(0);
+        mail.pass(QueueDriver.TIMEOUT_MS);
+        mail.queue().stop(stopped.holder, stopped.received);
+        Client successor = mail.join(3);
+        mail.pass(4 * ATTEMPT_MS);
+        assertThat(successor.tasks).hasSize(1);
+    }
+
+    @Test
+    void aHungJobLeavesTheSecondOfTwoPlacesOfAQuietQueue() {
+        Client worker = mail.join(2);
+        mail.append(0);
+        mail.pass(2 * ATTEMPT_MS);
+        mail.append(0);
+        assertThat(worker.offsets()).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void aWithheldJobRunsAsSoonAsItsWorkerIsRestarted() {
+        Client hung = mail.join(4);
+        mail.append(0);
+        mail.pass(2 * ATTEMPT_MS);
+        hung.die();
+        assertThat(mail.join(4).tasks).extracting(Delivery.Dealt::attempt).containsExactly(3);
+    }
+
+    @Test
+    void aWithheldJobRunsAsSoonAsThereAreMorePlaces() {
+        mail.join(4);
+        mail.append(0);
+        mail.pass(2 * ATTEMPT_MS);
+        assertThat(mail.join(4).offsets()).containsExactly(0L);
+    }
+
+    @Test
+    void theJobOfAFrozenWorkerReachesTheOnlyOtherOneWithItsLastAttempt() {
+        OptionalLong timeoutMs = OptionalLong.of(1_000);
+        QueueSettings brief =
+                new QueueSettings(
+                        "emails",
+                        "mail.dead",
+                        false,
+                        OptionalInt.of(2),
+                        100,
+                        100,
+                        timeoutMs,
+                        0,
+                        100);
+        mail = new QueueDriver(brief, 64 << 20);
+        Client frozen = mail.join(1);
+        mail.append(0);
+        Client other = mail.join(1);
+        mail.pass(29_000); // its broker polls for it, until it misses the pings
+        frozen.die();
+        assertThat(other.tasks).extracting(Delivery.Dealt::attempt).containsExactly(2);
+        assertThat(mail.letters).isEmpty();
+    }
+
+    @Test
+    void aNewCoordinatorWaitsForTheReportOfAHungJob() {
+        Client worker = mail.join(2);
+        mail.append(0);
+        mail.pass(QueueDriver.TIMEOUT_MS);
+        mail.failOver();
+        mail.pass(Workers.POLL_MS);
+        mail.queue().onRunning(worker.holder, worker.received, worker.lost);
+        mail.pass(ATTEMPT_MS);
+        assertThat(worker.tasks).hasSize(1);
     }
 }

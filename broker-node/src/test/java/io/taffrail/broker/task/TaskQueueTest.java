@@ -122,7 +122,7 @@ class TaskQueueTest {
     void onlyTheLatestGrantFailsATask() {
         Client hung = mail.join(1);
         mail.append(0);
-        Client next = mail.join(1);
+        Client next = mail.join(2);
         mail.pass(QueueDriver.TIMEOUT_MS + 2_000);
         TaskId latest = next.tasks.get(0).id();
 
