@@ -212,14 +212,26 @@ func (w *worker) accept(response *pb.WorkResponse) (lost []*pb.Task) {
 	if w.err != nil {
 		w.releaseLocked()
 	}
-	var running []string
+	if running := w.mayBeForgottenLocked(); len(running) > 0 {
+		w.settler.add(&pb.SettleRequest{Running: running, Resume: w.resume})
+	}
+	return lost
+}
+
+// mayBeForgottenLocked returns the ids of running tasks that the queue may not know after a failover:
+// the lost ones, or all if it has dealt more than there is room for.
+func (w *worker) mayBeForgottenLocked() []string {
+	var all, lost []string
 	for _, p := range w.places {
 		if p.task != nil {
-			running = append(running, p.task.GetId())
+			all = append(all, p.task.GetId())
+		}
+		if p.isLost {
+			lost = append(lost, p.task.GetId())
 		}
 	}
-	if len(running) > 0 && len(running)+len(w.waiting) > len(w.places) {
-		w.settler.add(&pb.SettleRequest{Running: running, Resume: w.resume})
+	if len(all)+len(w.waiting) > len(w.places) {
+		return all
 	}
 	return lost
 }

@@ -5,6 +5,7 @@ package taffrail
 import (
 	"context"
 	"io"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -99,4 +100,17 @@ func TestAWorkerThatStopsWhileItOpensSpendsNoAttempt(t *testing.T) {
 		expectEqual(t, task.Attempt, 1)
 		return ErrStop
 	}, 1))
+}
+
+func TestAWorkerNamesALostTaskAtEachResponse(t *testing.T) {
+	w := &worker{settler: &settler{}, places: make(workPlaces, 3)}
+	for i, id := range []string{"hung", "held"} {
+		w.places[i] = workPlace{task: &pb.Task{Id: id}, ctx: newTaskContext(t.Context())}
+	}
+	for _, response := range []*pb.WorkResponse{{Resume: "a", Lost: []string{"hung"}}, {Resume: "b"}} {
+		w.accept(response)
+		if report := w.settler.take(); !slices.Equal(report.GetRunning(), []string{"hung"}) || report.GetResume() != response.GetResume() {
+			t.Errorf("after %v, the worker reports %v", response, report)
+		}
+	}
 }

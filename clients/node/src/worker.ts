@@ -112,9 +112,16 @@ export class Worker implements TaskListener {
     this.#waiting.push(...response.tasks);
     this.#signalLosses(response);
     if (this.#stopping) this.stop();
-    if (this.#running.size > 0 && this.#running.size + this.#waiting.length > this.concurrency)
-      this.#settler.add({ running: [...this.#running.keys()].map((task) => task.id), resume: this.#resume });
+    this.#reportRunning();
     void this.#begin();
+  }
+
+  /** Names the tasks that a failover makes the queue forget: the lost ones, or all if it has dealt too many. */
+  #reportRunning(): void {
+    const isOverloaded = this.#running.size + this.#waiting.length > this.concurrency;
+    const named = [...this.#running].filter(([, loss]) => isOverloaded || loss.signal.aborted);
+    if (named.length === 0) return;
+    this.#settler.add({ running: named.map(([task]) => task.id), resume: this.#resume });
   }
 
   /** Tells the handlers whose task is named as lost, or whose record comes again. */

@@ -38,6 +38,9 @@ class Places:
     def ids(self) -> list[str]:
         return [each.id for each in self._running]
 
+    def lost_ids(self) -> list[str]:
+        return [each.id for each in self._running if each.is_lost]
+
     def lost_names(self) -> list[str]:
         return [each.name for each in self._running if each.is_lost]
 

@@ -258,7 +258,9 @@ class Worker:
             if self._stopping:
                 self._release()
             running = self._places.ids()
-            if running and len(running) + len(self._waiting) > self._concurrency:
+            if len(running) + len(self._waiting) <= self._concurrency:
+                running = self._places.lost_ids()
+            if running:  # a failover makes the queue forget them
                 self._settler.add(wire.SettleRequest(running=running, resume=self._resume))
         if response.tasks or is_stop_due:
             self._changed.notify()

@@ -39,6 +39,13 @@ final class Places {
         return running.stream().map(place -> place.task.getId()).toList();
     }
 
+    List<String> lostIds() {
+        return running.stream()
+                .filter(place -> place.isLost)
+                .map(place -> place.task.getId())
+                .toList();
+    }
+
     List<String> lostNames() {
         return running.stream().filter(place -> place.isLost).map(place -> place.name).toList();
     }

@@ -287,7 +287,7 @@ public final class Worker implements TaskStream.Listener {
         boolean hasLosses = response.getLostCount() > 0;
         release(task -> releasesAll || (hasLosses && !response.getTasksList().contains(task)));
         synchronized (settler) { // so that no outcome overtakes the report
-            overload().ifPresent(settler::add);
+            runningReport().ifPresent(settler::add);
         }
         opened.complete(null);
         for (Place place : lost) {
@@ -299,10 +299,14 @@ public final class Worker implements TaskStream.Listener {
         }
     }
 
-    /** Names the running tasks if the queue has dealt more than there is room for. */
-    private synchronized Optional<SettleRequest> overload() {
-        List<String> ids = places.ids();
-        if (ids.isEmpty() || ids.size() + waiting.size() <= concurrency) {
+    /**
+     * Names the running tasks that a failover makes the queue forget: the lost ones, or all if it
+     * has dealt more than there is room for.
+     */
+    private synchronized Optional<SettleRequest> runningReport() {
+        List<String> all = places.ids();
+        List<String> ids = all.size() + waiting.size() > concurrency ? all : places.lostIds();
+        if (ids.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of(SettleRequest.newBuilder().addAllRunning(ids).setResume(resume).build());
