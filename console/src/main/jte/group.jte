@@ -29,12 +29,12 @@
     <dl class="stats">
       <div><dt>State</dt><dd>@template.part.groupState(state = group.group().state())</dd></div>
       @template.part.stat(label = "Members", value = count(group.group().memberCount()))
-      @template.part.stat(label = "Lag in records", value = view.lagRecords())
+      @template.part.stat(label = "Lag in offsets", value = view.lagRecords())
       @template.part.stat(label = "Lag in time", value = view.lagTime())
       <div><dt>Trend</dt><dd>@template.part.trend(growth = trends.growth(id))</dd></div>
     </dl>
   </div>
-  @template.part.chart(id = "lag-points", title = "Lag in records", series = "Lag", unit = "", points = trends.chart(id))
+  @template.part.chart(id = "lag-points", title = "Lag in offsets", series = "Lag", unit = "", points = trends.chart(id))
   <section class="card">
     <h2>Members</h2>
     <div class="scroll"><table id="members" hx-swap-oob="true">
@@ -56,7 +56,7 @@
     <h2>Partitions</h2>
     <div class="scroll"><table id="partitions" hx-swap-oob="true">
       <thead><tr>
-        <th>Topic</th><th class="num">Partition</th><th class="num">Next offset</th><th class="num">Lag in records</th><th class="num">Lag in time</th>
+        <th>Topic</th><th class="num">Partition</th><th class="num">Next offset</th><th class="num">Lag in offsets</th><th class="num">Lag in time</th>
         <th>Last commit (UTC)</th><th>Member</th>
       </tr></thead>
       <tbody>

@@ -19,7 +19,7 @@
       <th>State</th>
       @template.part.sortable(frame = frame, query = query, column = "members", label = "Members")
       <th class="num">Partitions</th>
-      @template.part.sortable(frame = frame, query = query, column = "lag", label = "Lag in records")
+      @template.part.sortable(frame = frame, query = query, column = "lag", label = "Lag in offsets")
       @template.part.sortable(frame = frame, query = query, column = "time", label = "Lag in time")
       @if(trends.isPresent())<th class="num">Trend</th>@endif
     </tr></thead>

@@ -19,7 +19,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code taffrail group list}. */
-@Command(name = "list", description = "List the consumer groups, sorted by name.")
+@Command(
+        name = "list",
+        description = {
+            "List the consumer groups, sorted by name.",
+            "LAG counts offsets, so it can include compacted and aborted records, and the markers of transactions."
+        })
 final class ListCommand implements Callable<Integer> {
     private final Streams streams;
     private final Connection connection;

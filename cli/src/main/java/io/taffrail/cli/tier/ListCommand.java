@@ -31,7 +31,7 @@ import picocli.CommandLine.Mixin;
         description = {
             "List the topics in a store, sorted by name.",
             "It compares the manifests with the listing of the objects. A topic gets a new tier when tiering is turned on, and when it is restored or recovered."
-                    + " RECORDS counts offsets, so it includes aborted records and the markers of transactions."
+                    + " OFFSETS includes aborted records and the markers of transactions."
         })
 final class ListCommand implements Callable<Integer> {
     /** Maximum number of partitions that a note names. */
@@ -85,7 +85,7 @@ final class ListCommand implements Callable<Integer> {
                         "TOPIC",
                         "TIER",
                         "PARTITIONS",
-                        "RECORDS",
+                        "OFFSETS",
                         "BYTES",
                         "LAST WRITE",
                         "CLUSTER",

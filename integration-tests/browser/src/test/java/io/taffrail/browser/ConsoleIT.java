@@ -449,7 +449,7 @@ class ConsoleIT {
                 .allMatch(each -> each.offset() == 40);
         click(AriaRole.BUTTON, "Reset 2 partitions");
 
-        expect(page.locator("#figures")).containsText("Lag in records100");
+        expect(page.locator("#figures")).containsText("Lag in offsets100");
         assertThat(client.admin().describeGroup(MARKUP).join().partitions())
                 .allMatch(each -> each.offset() == 0);
         try (GroupConsumer member = client.newGroupConsumer(MARKUP, List.of("read"))) {
