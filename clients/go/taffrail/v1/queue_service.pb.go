@@ -971,6 +971,8 @@ type QueueDescription struct {
 	Problem                 string                 `protobuf:"bytes,13,opt,name=problem,proto3" json:"problem,omitempty"`
 	DeadLettersExpiredTotal int64                  `protobuf:"varint,14,opt,name=dead_letters_expired_total,json=deadLettersExpiredTotal,proto3" json:"dead_letters_expired_total,omitempty"`
 	OldestDueAgeMs          *int64                 `protobuf:"varint,15,opt,name=oldest_due_age_ms,json=oldestDueAgeMs,proto3,oneof" json:"oldest_due_age_ms,omitempty"`
+	UnreadCountExact        bool                   `protobuf:"varint,16,opt,name=unread_count_exact,json=unreadCountExact,proto3" json:"unread_count_exact,omitempty"`
+	DeadLetterCountExact    bool                   `protobuf:"varint,17,opt,name=dead_letter_count_exact,json=deadLetterCountExact,proto3" json:"dead_letter_count_exact,omitempty"`
 	unknownFields           protoimpl.UnknownFields
 	sizeCache               protoimpl.SizeCache
 }
@@ -1108,6 +1110,20 @@ func (x *QueueDescription) GetOldestDueAgeMs() int64 {
 		return *x.OldestDueAgeMs
 	}
 	return 0
+}
+
+func (x *QueueDescription) GetUnreadCountExact() bool {
+	if x != nil {
+		return x.UnreadCountExact
+	}
+	return false
+}
+
+func (x *QueueDescription) GetDeadLetterCountExact() bool {
+	if x != nil {
+		return x.DeadLetterCountExact
+	}
+	return false
 }
 
 type DescribeQueueRequest struct {
@@ -1351,10 +1367,11 @@ func (x *RedriveRequest) GetValidateOnly() bool {
 }
 
 type RedriveResponse struct {
-	state           protoimpl.MessageState `protogen:"open.v1"`
-	DeadLetterCount int64                  `protobuf:"varint,1,opt,name=dead_letter_count,json=deadLetterCount,proto3" json:"dead_letter_count,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	DeadLetterCount      int64                  `protobuf:"varint,1,opt,name=dead_letter_count,json=deadLetterCount,proto3" json:"dead_letter_count,omitempty"`
+	DeadLetterCountExact bool                   `protobuf:"varint,2,opt,name=dead_letter_count_exact,json=deadLetterCountExact,proto3" json:"dead_letter_count_exact,omitempty"`
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *RedriveResponse) Reset() {
@@ -1392,6 +1409,13 @@ func (x *RedriveResponse) GetDeadLetterCount() int64 {
 		return x.DeadLetterCount
 	}
 	return 0
+}
+
+func (x *RedriveResponse) GetDeadLetterCountExact() bool {
+	if x != nil {
+		return x.DeadLetterCountExact
+	}
+	return false
 }
 
 type ResetQueueRequest struct {
@@ -1499,14 +1523,15 @@ func (x *ResetQueueResponse) GetPartitions() []*QueueReset {
 }
 
 type QueueReset struct {
-	state          protoimpl.MessageState `protogen:"open.v1"`
-	Partition      int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
-	PreviousOffset int64                  `protobuf:"varint,2,opt,name=previous_offset,json=previousOffset,proto3" json:"previous_offset,omitempty"`
-	Offset         int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
-	DroppedCount   int32                  `protobuf:"varint,4,opt,name=dropped_count,json=droppedCount,proto3" json:"dropped_count,omitempty"`
-	SkippedCount   *int64                 `protobuf:"varint,5,opt,name=skipped_count,json=skippedCount,proto3,oneof" json:"skipped_count,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Partition         int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
+	PreviousOffset    int64                  `protobuf:"varint,2,opt,name=previous_offset,json=previousOffset,proto3" json:"previous_offset,omitempty"`
+	Offset            int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	DroppedCount      int32                  `protobuf:"varint,4,opt,name=dropped_count,json=droppedCount,proto3" json:"dropped_count,omitempty"`
+	SkippedCount      *int64                 `protobuf:"varint,5,opt,name=skipped_count,json=skippedCount,proto3,oneof" json:"skipped_count,omitempty"`
+	SkippedCountExact bool                   `protobuf:"varint,6,opt,name=skipped_count_exact,json=skippedCountExact,proto3" json:"skipped_count_exact,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *QueueReset) Reset() {
@@ -1572,6 +1597,13 @@ func (x *QueueReset) GetSkippedCount() int64 {
 		return *x.SkippedCount
 	}
 	return 0
+}
+
+func (x *QueueReset) GetSkippedCountExact() bool {
+	if x != nil {
+		return x.SkippedCountExact
+	}
+	return false
 }
 
 type DeleteQueueRequest struct {
@@ -1738,7 +1770,7 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"s\n" +
 	"\x12ListQueuesResponse\x125\n" +
 	"\x06queues\x18\x01 \x03(\v2\x1d.taffrail.v1.QueueDescriptionR\x06queues\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xa9\x05\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8e\x06\n" +
 	"\x10QueueDescription\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bsettings\x12!\n" +
@@ -1758,7 +1790,9 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\roldest_age_ms\x18\f \x01(\x03H\x02R\voldestAgeMs\x88\x01\x01\x12\x18\n" +
 	"\aproblem\x18\r \x01(\tR\aproblem\x12;\n" +
 	"\x1adead_letters_expired_total\x18\x0e \x01(\x03R\x17deadLettersExpiredTotal\x12.\n" +
-	"\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01B\x0f\n" +
+	"\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01\x12,\n" +
+	"\x12unread_count_exact\x18\x10 \x01(\bR\x10unreadCountExact\x125\n" +
+	"\x17dead_letter_count_exact\x18\x11 \x01(\bR\x14deadLetterCountExactB\x0f\n" +
 	"\r_unread_countB\x14\n" +
 	"\x12_dead_letter_countB\x10\n" +
 	"\x0e_oldest_age_msB\x14\n" +
@@ -1785,9 +1819,10 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x0f_redrive_offset\"K\n" +
 	"\x0eRedriveRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
-	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"=\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"t\n" +
 	"\x0fRedriveResponse\x12*\n" +
-	"\x11dead_letter_count\x18\x01 \x01(\x03R\x0fdeadLetterCount\"z\n" +
+	"\x11dead_letter_count\x18\x01 \x01(\x03R\x0fdeadLetterCount\x125\n" +
+	"\x17dead_letter_count_exact\x18\x02 \x01(\bR\x14deadLetterCountExact\"z\n" +
 	"\x11ResetQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12*\n" +
 	"\x02to\x18\x02 \x01(\v2\x1a.taffrail.v1.StartPositionR\x02to\x12#\n" +
@@ -1795,14 +1830,15 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x12ResetQueueResponse\x127\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x17.taffrail.v1.QueueResetR\n" +
-	"partitions\"\xcc\x01\n" +
+	"partitions\"\xfc\x01\n" +
 	"\n" +
 	"QueueReset\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12'\n" +
 	"\x0fprevious_offset\x18\x02 \x01(\x03R\x0epreviousOffset\x12\x16\n" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12#\n" +
 	"\rdropped_count\x18\x04 \x01(\x05R\fdroppedCount\x12(\n" +
-	"\rskipped_count\x18\x05 \x01(\x03H\x00R\fskippedCount\x88\x01\x01B\x10\n" +
+	"\rskipped_count\x18\x05 \x01(\x03H\x00R\fskippedCount\x88\x01\x01\x12.\n" +
+	"\x13skipped_count_exact\x18\x06 \x01(\bR\x11skippedCountExactB\x10\n" +
 	"\x0e_skipped_count\"O\n" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +

@@ -17,15 +17,15 @@
   </div>
   <div id="figures" hx-swap-oob="true">
     @if(!queue.problem().isEmpty())<p class="note warn">${name(sentence(queue.problem()))}</p>@endif
-    @if(queue.expiredTotal() > 0)<p class="note warn">${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
-    @if(queue.deadLettersExpiredTotal() > 0)<p class="note warn">${count(queue.deadLettersExpiredTotal(), "dead letter")} expired: deleted from the dead topic before a redrive.</p>@endif
+    @if(queue.expiredTotal() > 0)<p class="note warn">Up to ${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
+    @if(queue.deadLettersExpiredTotal() > 0)<p class="note warn">Up to ${count(queue.deadLettersExpiredTotal(), "dead letter")} expired: deleted from the dead topic before a redrive.</p>@endif
     <dl class="stats">
       @template.part.stat(label = "Workers", value = count(queue.workers()))
-      @template.part.stat(label = "Unread", value = count(queue.unread()))
+      @template.part.stat(label = "Unread", value = count(queue.unread(), queue.unreadExact()))
       @template.part.stat(label = "Waiting", value = count(queue.waiting()))
       @template.part.stat(label = "Delayed", value = count(queue.delayed()))
       @template.part.stat(label = "Held", value = count(queue.held()))
-      @template.part.stat(label = "Dead letters", value = count(queue.deadLetters()))
+      @template.part.stat(label = "Dead letters", value = count(queue.deadLetters(), queue.deadLettersExact()))
       @template.part.stat(label = "Oldest", value = queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN))
     </dl>
   </div>

@@ -4,6 +4,7 @@
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.web.Parameters
+@import java.util.OptionalLong
 @param Frame frame
 @param Parameters query
 @param Paged<QueueDescription> queues
@@ -20,9 +21,9 @@
           <tr>
             <th scope="row"><a href="${link("/queue", "queue", queue.queue())}">${queue.queue()}</a>@if(!queue.problem().isEmpty()) <span class="badge warn">held up</span>@endif</th>
             <td><a href="${link("/topic", "topic", queue.settings().topic())}">${queue.settings().topic()}</a></td>
-            <td class="num">${count(queue.workers())}</td><td class="num">${count(queue.unread())}</td><td class="num">${count(queue.waiting())}</td>
-            <td class="num">${count(queue.delayed())}</td><td class="num">${count(queue.held())}</td><td class="num">${count(queue.deadLetters())}</td>
-            <td class="num">${count(queue.expiredTotal())}</td><td class="num">${queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN)}</td>
+            <td class="num">${count(queue.workers())}</td><td class="num">${count(queue.unread(), queue.unreadExact())}</td><td class="num">${count(queue.waiting())}</td>
+            <td class="num">${count(queue.delayed())}</td><td class="num">${count(queue.held())}</td><td class="num">${count(queue.deadLetters(), queue.deadLettersExact())}</td>
+            <td class="num">${count(OptionalLong.of(queue.expiredTotal()), false)}</td><td class="num">${queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN)}</td>
           </tr>
         @else
           <tr><td class="empty" colspan="10">${query.has("q") ? "No queue has this text in its name." : "There are no queues yet, or none that you may see. Create one with 'taffrail queue create'."}</td></tr>

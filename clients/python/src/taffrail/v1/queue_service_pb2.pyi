@@ -174,7 +174,7 @@ class ListQueuesResponse(_message.Message):
     def __init__(self, queues: _Optional[_Iterable[_Union[QueueDescription, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class QueueDescription(_message.Message):
-    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem", "dead_letters_expired_total", "oldest_due_age_ms")
+    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem", "dead_letters_expired_total", "oldest_due_age_ms", "unread_count_exact", "dead_letter_count_exact")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     WORKER_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -190,6 +190,8 @@ class QueueDescription(_message.Message):
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERS_EXPIRED_TOTAL_FIELD_NUMBER: _ClassVar[int]
     OLDEST_DUE_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    UNREAD_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
+    DEAD_LETTER_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
     queue: str
     settings: QueueSettings
     worker_count: int
@@ -205,7 +207,9 @@ class QueueDescription(_message.Message):
     problem: str
     dead_letters_expired_total: int
     oldest_due_age_ms: int
-    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ..., dead_letters_expired_total: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ...) -> None: ...
+    unread_count_exact: bool
+    dead_letter_count_exact: bool
+    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ..., dead_letters_expired_total: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ..., unread_count_exact: bool = ..., dead_letter_count_exact: bool = ...) -> None: ...
 
 class DescribeQueueRequest(_message.Message):
     __slots__ = ("queue",)
@@ -248,10 +252,12 @@ class RedriveRequest(_message.Message):
     def __init__(self, queue: _Optional[str] = ..., validate_only: bool = ...) -> None: ...
 
 class RedriveResponse(_message.Message):
-    __slots__ = ("dead_letter_count",)
+    __slots__ = ("dead_letter_count", "dead_letter_count_exact")
     DEAD_LETTER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    DEAD_LETTER_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
     dead_letter_count: int
-    def __init__(self, dead_letter_count: _Optional[int] = ...) -> None: ...
+    dead_letter_count_exact: bool
+    def __init__(self, dead_letter_count: _Optional[int] = ..., dead_letter_count_exact: bool = ...) -> None: ...
 
 class ResetQueueRequest(_message.Message):
     __slots__ = ("queue", "to", "validate_only")
@@ -270,18 +276,20 @@ class ResetQueueResponse(_message.Message):
     def __init__(self, partitions: _Optional[_Iterable[_Union[QueueReset, _Mapping]]] = ...) -> None: ...
 
 class QueueReset(_message.Message):
-    __slots__ = ("partition", "previous_offset", "offset", "dropped_count", "skipped_count")
+    __slots__ = ("partition", "previous_offset", "offset", "dropped_count", "skipped_count", "skipped_count_exact")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PREVIOUS_OFFSET_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     DROPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
     partition: int
     previous_offset: int
     offset: int
     dropped_count: int
     skipped_count: int
-    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ..., skipped_count: _Optional[int] = ...) -> None: ...
+    skipped_count_exact: bool
+    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ..., skipped_count: _Optional[int] = ..., skipped_count_exact: bool = ...) -> None: ...
 
 class DeleteQueueRequest(_message.Message):
     __slots__ = ("queue", "validate_only")

@@ -57,6 +57,11 @@ public final class Table {
         return text.isEmpty() ? NOTHING : text;
     }
 
+    /** Returns a cell for a count, or "up to 7" if that is only an upper bound. */
+    public static Object count(long count, boolean isExact) {
+        return isExact || count == 0 ? count : "up to " + count;
+    }
+
     /** Returns a cell for a duration with one unit, such as 90.0s, 15m, 7h or 3d. */
     public static String time(Duration time) {
         if (time.compareTo(Duration.ofMinutes(2)) < 0) {

@@ -168,16 +168,14 @@ final class QueueChanges {
         SortedMap<PartitionId, LogPosition> targets = toModel(request.getReset());
         for (QueueFigures.Partition before : partitions(queue, targets.keySet())) {
             LogPosition target = targets.get(before.id());
+            long from = before.cursor().position().offset();
             response.addPartitions(
                     QueueReset.newBuilder()
                             .setPartition(before.id().partition())
-                            .setPreviousOffset(before.cursor().position().offset())
+                            .setPreviousOffset(from)
                             .setOffset(target.offset())
-                            .setSkippedCount(
-                                    before.census()
-                                            .count(
-                                                    before.cursor().position().offset(),
-                                                    target.offset()))
+                            .setSkippedCount(before.census().count(from, target.offset()))
+                            .setSkippedCountExact(before.census().covers(from, target.offset()))
                             .setDroppedCount(before.open()));
             if (!request.getValidateOnly()) {
                 queue.reset(before.id(), target);
@@ -194,21 +192,22 @@ final class QueueChanges {
         SortedMap<PartitionId, LogPosition> starts = toModel(request.getRedrive().getStarts());
         SortedMap<PartitionId, LogPosition> ends = toModel(request.getRedrive().getEnds());
         long count = 0;
+        boolean isExact = true;
         for (QueueFigures.Partition before : partitions(queue, ends.keySet())) {
             long end = ends.get(before.id()).offset();
-            count +=
-                    before.census()
-                            .count(
-                                    Math.max(
-                                            before.cursor().limit().orElse(end),
-                                            starts.get(before.id()).offset()),
-                                    end);
+            long from =
+                    Math.max(before.cursor().limit().orElse(end), starts.get(before.id()).offset());
+            count += before.census().count(from, end);
+            isExact &= before.census().covers(from, end);
             if (!request.getValidateOnly()) {
                 queue.onLogStart(before.id(), starts.get(before.id()).offset());
                 queue.redrive(before.id(), end);
             }
         }
-        return RedriveResponse.newBuilder().setDeadLetterCount(count).build();
+        return RedriveResponse.newBuilder()
+                .setDeadLetterCount(count)
+                .setDeadLetterCountExact(isExact)
+                .build();
     }
 
     /** Returns the progress in partitions, all of which the queue must have. */

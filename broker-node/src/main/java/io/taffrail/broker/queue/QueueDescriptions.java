@@ -45,6 +45,8 @@ record QueueDescriptions(
                         .toList();
         total(partitions, answers::unread, Long::sum).ifPresent(queue::setUnreadCount);
         total(partitions, this::deadLetters, Long::sum).ifPresent(queue::setDeadLetterCount);
+        queue.setUnreadCountExact(partitions.stream().allMatch(answers::isUnreadExact));
+        queue.setDeadLetterCountExact(partitions.stream().allMatch(this::areDeadLettersExact));
         total(partitions, each -> answers.ageMs(each, each.unfinishedOffset(), nowMs), Math::max)
                 .ifPresent(queue::setOldestAgeMs);
         total(
@@ -87,6 +89,17 @@ record QueueDescriptions(
             return Optional.of(0L);
         }
         return answers.end(partition).map(partition::deadLettersBelow);
+    }
+
+    private boolean areDeadLettersExact(QueueFigures.Partition partition) {
+        return partition.cursor().limit().isEmpty()
+                || answers.end(partition)
+                        .filter(
+                                end ->
+                                        partition
+                                                .census()
+                                                .covers(partition.cursor().redriveOffset(), end))
+                        .isPresent();
     }
 
     private QueuePartition of(QueueFigures.Partition partition) {

@@ -85,17 +85,29 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
                 .map(first -> Question.appendOf(partition.id(), first));
     }
 
-    /** Leaves out a rest that has only the ends of transactions, and aborted records. */
     Optional<Long> unread(Partition partition) {
+        return firstUnread(partition)
+                .flatMap(from -> end(partition).map(end -> between(partition, from, end)));
+    }
+
+    /** Returns whether {@link #unread} is known and exact, and not only an upper bound (Q15). */
+    boolean isUnreadExact(Partition partition) {
+        Optional<Long> until =
+                end(partition).map(end -> Math.min(end, partition.cursor().limit().orElse(end)));
+        return firstUnread(partition)
+                .flatMap(from -> until.map(end -> partition.census().covers(from, end)))
+                .orElse(false);
+    }
+
+    /** Skips a rest that has only the ends of transactions, and aborted records. */
+    private Optional<Long> firstUnread(Partition partition) {
         boolean hasNoRecord =
                 oldest(partition, partition.unfinishedOffset())
                         .map(committed::get)
                         .filter(found -> !found.hasError() && !found.hasPosition())
                         .isPresent();
         long cursor = partition.cursor().position().offset();
-        return stableEnd(partition)
-                .map(stable -> hasNoRecord ? Math.max(stable, cursor) : cursor)
-                .flatMap(from -> end(partition).map(end -> between(partition, from, end)));
+        return stableEnd(partition).map(stable -> hasNoRecord ? Math.max(stable, cursor) : cursor);
     }
 
     /** Returns the longest time for which an unfinished record has been due. */

@@ -51,6 +51,11 @@ public final class Census {
         return until - from - leading - gaps.get(index(from), index(until)).cardinality();
     }
 
+    /** Returns whether {@link #count} is exact for a range, and not only an upper bound. */
+    public boolean covers(long from, long until) {
+        return until <= from || (start <= from && until <= end.offset());
+    }
+
     private int index(long offset) {
         return (int) Math.min(WINDOW, Math.max(0, offset - base));
     }

@@ -85,6 +85,16 @@ class QueueCountsTest {
     }
 
     @Test
+    void aCountIsExactOnlyWhereTheCensusHasRead() {
+        mail.append(new long[Census.WINDOW + 1]);
+        assertThat(figures().partitions().get(0).census().covers(0, 1)).isFalse();
+        mail.count(mail.topic);
+        Census census = figures().partitions().get(0).census();
+        assertThat(census.covers(0, Census.WINDOW)).isTrue();
+        assertThat(census.covers(0, Census.WINDOW + 1)).isFalse();
+    }
+
+    @Test
     void theCensusHidesNoRecordThatCompactionRemoved() {
         mail.append(0, 0);
         mail.queue().onPolicy(true);

@@ -5,6 +5,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.client.admin.QueueDescription;
 import java.io.IOException;
@@ -49,15 +50,16 @@ final class DeleteCommand implements Callable<Integer> {
                                         queue,
                                         unfinished(last),
                                         last.settings().deadTopic(),
-                                        QueueTables.cell(last.deadLetters())));
+                                        QueueTables.cell(
+                                                last.deadLetters(), last.deadLettersExact())));
         EndedRedrive.warning(last).ifPresent(text -> streams.err().println(text));
         return ExitCode.OK;
     }
 
-    private static String unfinished(QueueDescription queue) {
+    private static Object unfinished(QueueDescription queue) {
         long open = (long) queue.waiting() + queue.delayed() + queue.held() + queue.dying();
         return queue.unread().isPresent()
-                ? Long.toString(open + queue.unread().getAsLong())
+                ? Table.count(open + queue.unread().getAsLong(), queue.unreadExact())
                 : "at least " + open;
     }
 }

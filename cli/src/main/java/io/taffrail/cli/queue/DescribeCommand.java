@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
         name = "describe",
         description = {
             "Show the settings and figures of a work queue, and its progress in each partition.",
-            "UNREAD records have not become tasks yet. WAITING tasks wait for a worker or for their key, and DELAYED ones for their time. Workers have the HELD ones. DYING tasks wait until their dead letters are stored. DEAD letters wait for a redrive. EXPIRED records were deleted before they were finished, and EXPIRED DEAD letters before a redrive. OLDEST is the age of the oldest unfinished record, and OLDEST DUE leaves out its delay. A figure is ? if a leader does not answer."
+            "UNREAD records have not become tasks yet. WAITING tasks wait for a worker or for their key, and DELAYED ones for their time. Workers have the HELD ones. DYING tasks wait until their dead letters are stored. DEAD letters wait for a redrive. EXPIRED records were deleted before they were finished, and EXPIRED DEAD letters before a redrive. Both are upper bounds, as is a figure with 'up to': they can include aborted records and the markers of transactions. OLDEST is the age of the oldest unfinished record, and OLDEST DUE leaves out its delay. A figure is ? if a leader does not answer."
         })
 final class DescribeCommand implements Callable<Integer> {
     private final Streams streams;

@@ -44,11 +44,11 @@ final class QueueTables {
                     queue.queue(),
                     queue.settings().topic(),
                     queue.workers(),
-                    cell(queue.unread()),
+                    cell(queue.unread(), queue.unreadExact()),
                     queue.waiting(),
                     queue.delayed(),
                     queue.held(),
-                    cell(queue.deadLetters()),
+                    cell(queue.deadLetters(), queue.deadLettersExact()),
                     queue.expiredTotal(),
                     queue.oldestAge().map(Table::time).orElse(UNKNOWN),
                     queue.oldestDueAge().map(Table::time).orElse(UNKNOWN),
@@ -75,7 +75,7 @@ final class QueueTables {
                                         each.partition().partition(),
                                         each.unfinishedOffset(),
                                         each.nextOffset(),
-                                        cell(each.endOffset()),
+                                        cell(each.endOffset(), true),
                                         each.open()));
         partitions.writeTo(out);
     }
@@ -103,7 +103,7 @@ final class QueueTables {
         return figure == 0 ? "" : figure;
     }
 
-    static Object cell(OptionalLong figure) {
-        return figure.isPresent() ? figure.getAsLong() : UNKNOWN;
+    static Object cell(OptionalLong figure, boolean isExact) {
+        return figure.isPresent() ? Table.count(figure.getAsLong(), isExact) : UNKNOWN;
     }
 }

@@ -4,8 +4,10 @@ package io.taffrail.cli.queue;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.control.QueueCalls.Redriven;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -41,17 +43,17 @@ final class RedriveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        Reply<Long> count = connection.ask(admin -> admin.queues().redrive(queue, dryRun));
+        Reply<Redriven> letters = connection.ask(admin -> admin.queues().redrive(queue, dryRun));
         if (output.json()) {
-            ProtoJson.print(streams.out(), count);
+            ProtoJson.print(streams.out(), letters);
         }
         streams.err()
                 .println(
                         (dryRun
                                         ? "dry run: dead letters that would run again: "
                                         : "dead letters that run again: ")
-                                + count.value());
-        if (count.value() > 0) {
+                                + Table.count(letters.value().count(), letters.value().exact()));
+        if (letters.value().count() > 0) {
             streams.err()
                     .println(
                             "a letter with a due time waits for it, or becomes a dead letter again if that lies beyond retention.ms of the dead topic");

@@ -76,7 +76,7 @@ final class ResetCommand implements Callable<Integer> {
                                             each.partition(),
                                             each.previousOffset(),
                                             each.offset(),
-                                            each.skipped(),
+                                            Table.count(each.skipped(), each.skippedExact()),
                                             each.dropped()));
             table.writeTo(streams.out());
         }

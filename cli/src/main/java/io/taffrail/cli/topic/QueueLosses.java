@@ -3,6 +3,7 @@ package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -10,6 +11,7 @@ import io.taffrail.client.admin.QueueDescription;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Warnings about the queues that lose tasks or dead letters with the records of a topic. They cover
@@ -49,14 +51,22 @@ final class QueueLosses {
         for (QueueDescription after : before.isEmpty() ? before : describe()) {
             for (QueueDescription queue : before) {
                 if (queue.queue().equals(after.queue())) {
+                    boolean isQuiet =
+                            ends(queue).equals(ends(after)); // or some are not counted yet
                     warn(
                             after,
                             after.expiredTotal() - queue.expiredTotal(),
-                            lostLetters(queue, after));
+                            isQuiet && queue.unreadExact(),
+                            lostLetters(queue, after),
+                            isQuiet && queue.deadLettersExact());
                 }
             }
         }
         warnOfFailure();
+    }
+
+    private static List<OptionalLong> ends(QueueDescription queue) {
+        return queue.partitions().stream().map(QueueDescription.Partition::endOffset).toList();
     }
 
     /** Also compares the present letters, because a coordinator of version 1.0.0 has no total. */
@@ -72,31 +82,35 @@ final class QueueLosses {
                     .println(
                             "warning: the queue '%s' uses this topic: create the topic again, or delete the queue"
                                     .formatted(queue.queue()));
-            long open =
-                    queue.partitions().stream()
-                            .filter(each -> each.partition().topic().equals(topic))
-                            .mapToLong(QueueDescription.Partition::open)
-                            .sum();
-            long unread = queue.unread().orElse(0);
-            long redriven =
-                    Math.min(
-                            unread,
-                            queue.partitions().stream()
-                                    .mapToLong(
-                                            each ->
-                                                    each.redriveOffset().orElse(each.nextOffset())
-                                                            - each.nextOffset())
-                                    .sum());
-            if (queue.settings().topic().equals(topic)) {
-                warn(queue, open + unread - redriven, 0);
-            } else {
-                warn(queue, open + redriven, queue.deadLetters().orElse(0));
+            long open = 0;
+            long offsetsHere = 0;
+            long offsetsElsewhere = 0; // UNREAD covers both topics during a redrive
+            for (QueueDescription.Partition each : queue.partitions()) {
+                long end = each.redriveOffset().orElse(each.endOffset().orElse(0));
+                long offsets = Math.max(0, end - each.nextOffset());
+                if (each.partition().topic().equals(topic)) {
+                    open += each.open();
+                    offsetsHere += offsets;
+                } else {
+                    offsetsElsewhere += offsets;
+                }
             }
+            long unread = queue.unread().orElse(0);
+            long most = Math.min(unread, offsetsHere);
+            long least = queue.unreadExact() ? Math.max(0, unread - offsetsElsewhere) : 0;
+            long letters =
+                    queue.settings().topic().equals(topic) ? 0 : queue.deadLetters().orElse(0);
+            warn(queue, open + most, least == most, letters, queue.deadLettersExact());
         }
         warnOfFailure();
     }
 
-    private void warn(QueueDescription queue, long unfinished, long deadLetters) {
+    private void warn(
+            QueueDescription queue,
+            long unfinished,
+            boolean isUnfinishedExact,
+            long deadLetters,
+            boolean areLettersExact) {
         if (queue.unread().isEmpty()) {
             failure =
                     Optional.of(
@@ -104,8 +118,11 @@ final class QueueLosses {
         } else if (unfinished > 0 || deadLetters > 0) {
             streams.err()
                     .println(
-                            "warning: the queue '%s' has lost unfinished records: %d, dead letters: %d"
-                                    .formatted(queue.queue(), unfinished, deadLetters));
+                            "warning: the queue '%s' has lost unfinished records: %s, dead letters: %s"
+                                    .formatted(
+                                            queue.queue(),
+                                            Table.count(unfinished, isUnfinishedExact),
+                                            Table.count(deadLetters, areLettersExact)));
         }
     }
 

@@ -33,6 +33,11 @@ public final class Format {
         return number.isPresent() ? count(number.getAsLong()) : UNKNOWN;
     }
 
+    /** Returns a count, or "up to 7" if that is only an upper bound. */
+    public static String count(OptionalLong number, boolean isExact) {
+        return isExact || number.orElse(0) == 0 ? count(number) : "up to " + count(number);
+    }
+
     /** Returns a number with a noun, such as "1 topic" or "2 topics". */
     public static String count(long number, String noun) {
         return count(number) + " " + noun + (number == 1 ? "" : "s");

@@ -24,6 +24,9 @@ import java.util.OptionalLong;
  * @param partitions those of the topic, and then those of the dead topic; none in a list of queues
  * @param deadLettersExpiredTotal dead letters that were deleted before a redrive
  * @param oldestDueAge longest time for which an unfinished record has been due, or zero
+ * @param unreadExact false if {@code unread} is only an upper bound, which may include aborted
+ *     records and the markers of transactions
+ * @param deadLettersExact false if {@code deadLetters} is only an upper bound
  */
 public record QueueDescription(
         String queue,
@@ -41,7 +44,9 @@ public record QueueDescription(
         String problem,
         List<Partition> partitions,
         long deadLettersExpiredTotal,
-        Optional<Duration> oldestDueAge) {
+        Optional<Duration> oldestDueAge,
+        boolean unreadExact,
+        boolean deadLettersExact) {
     /** Creates a description with the figures of version 1.0.0. */
     public QueueDescription(
             String queue,
@@ -74,7 +79,9 @@ public record QueueDescription(
                 problem,
                 partitions,
                 0,
-                Optional.empty());
+                Optional.empty(),
+                false,
+                false);
     }
 
     /**

@@ -7,11 +7,23 @@ package io.taffrail.client.admin;
  * @param previousOffset offset of the next record that would have become a task
  * @param dropped number of open tasks that are forgotten
  * @param skipped number of unread records that the queue passes over
+ * @param skippedExact false if {@code skipped} is only an upper bound
  */
 public record QueueReset(
-        int partition, long previousOffset, long offset, int dropped, long skipped) {
+        int partition,
+        long previousOffset,
+        long offset,
+        int dropped,
+        long skipped,
+        boolean skippedExact) {
     /** Creates a result in which each offset counts as a record. */
     public QueueReset(int partition, long previousOffset, long offset, int dropped) {
-        this(partition, previousOffset, offset, dropped, Math.max(0, offset - previousOffset));
+        this(
+                partition,
+                previousOffset,
+                offset,
+                dropped,
+                Math.max(0, offset - previousOffset),
+                false);
     }
 }

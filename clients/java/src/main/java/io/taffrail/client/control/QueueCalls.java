@@ -10,7 +10,6 @@ import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.QueuePartition;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.RedriveRequest;
-import io.taffrail.api.v1.RedriveResponse;
 import io.taffrail.api.v1.ResetQueueRequest;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
@@ -41,6 +40,13 @@ public final class QueueCalls {
      */
     public record Stored(
             QueueSettings settings, Optional<QueueSettings> previous, Optional<String> warning) {}
+
+    /**
+     * Dead letters that a redrive has covered.
+     *
+     * @param exact false if the count is only an upper bound
+     */
+    public record Redriven(long count, boolean exact) {}
 
     public CompletableFuture<Reply<Stored>> create(
             String queue, QueueSettings settings, StartFrom start, boolean validateOnly) {
@@ -127,7 +133,7 @@ public final class QueueCalls {
     /**
      * Sends no redrive twice, because letters that have died again in between would run once more.
      */
-    public CompletableFuture<Reply<Long>> redrive(String queue, boolean validateOnly) {
+    public CompletableFuture<Reply<Redriven>> redrive(String queue, boolean validateOnly) {
         return UnaryCall.ask(
                         connection,
                         QueueServiceGrpc.getRedriveMethod(),
@@ -137,7 +143,13 @@ public final class QueueCalls {
                                 .build(),
                         validateOnly,
                         cannot("redrive", queue))
-                .thenApply(answer -> Reply.of(answer, RedriveResponse::getDeadLetterCount));
+                .thenApply(
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        new Redriven(
+                                                answer.getDeadLetterCount(),
+                                                answer.getDeadLetterCountExact())));
     }
 
     public CompletableFuture<List<Reply<QueueReset>>> reset(
@@ -163,7 +175,8 @@ public final class QueueCalls {
                         each.getPreviousOffset(),
                         each.getOffset(),
                         each.getDroppedCount(),
-                        each.getSkippedCount())
+                        each.getSkippedCount(),
+                        each.getSkippedCountExact())
                 : new QueueReset(
                         each.getPartition(),
                         each.getPreviousOffset(),
@@ -219,7 +232,9 @@ public final class QueueCalls {
                 queue.getDeadLettersExpiredTotal(),
                 queue.hasOldestDueAgeMs()
                         ? Optional.of(Duration.ofMillis(queue.getOldestDueAgeMs()))
-                        : Optional.empty());
+                        : Optional.empty(),
+                queue.getUnreadCountExact(),
+                queue.getDeadLetterCountExact());
     }
 
     private static QueueDescription.Partition partition(QueuePartition each) {

@@ -401,7 +401,7 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<Long> redriveQueue(String queue) {
-        return queues.redrive(queue, false).thenApply(Reply::value);
+        return queues.redrive(queue, false).thenApply(reply -> reply.value().count());
     }
 
     @Override

@@ -607,6 +607,20 @@ class QueuesIT {
         assertThat(queue("delete").requireDone().err()).contains("unfinished records: 2");
     }
 
+    @Test
+    void aCountThatMayIncludeMarkersIsPrintedAsABound() throws Exception {
+        String topic = name;
+        name += "-queue"; // the writer's group has the topic's name
+        queue("create", "--topic", topic).requireDone();
+        StubTransactions writer = new StubTransactions(node.channel(), topic);
+        Writer open = writer.begin("open");
+        writer.append("b");
+
+        assertThat(queue("describe").out()).containsPattern(topic + " +0 +up to 2 +0 +0 +0 +0 +0 ");
+        assertThat(queue("delete").err()).contains("unfinished records: up to 2;", ".dead': 0");
+        writer.abort(open);
+    }
+
     private String errorsOf(String... command) throws IOException {
         return new Taffrail(folder, process.api()).runHere(command).err();
     }
