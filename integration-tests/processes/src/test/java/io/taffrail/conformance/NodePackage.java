@@ -3,6 +3,7 @@ package io.taffrail.conformance;
 
 import io.taffrail.node.Command;
 import io.taffrail.node.ProcessLock;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
