@@ -129,7 +129,6 @@
         <configuration>
           <systemPropertyVariables>
             <buf.version>${buf.version}</buf.version>
-            <build.start>${maven.build.timestamp}</build.start>
             <maven-dependency-plugin.version>${maven-dependency-plugin.version}</maven-dependency-plugin.version>
             <staticcheck.version>${staticcheck.version}</staticcheck.version>
             <taffrail.version>${project.version}</taffrail.version>
@@ -166,7 +165,20 @@
       </properties>
     </profile>
     <profile>
-      <!-- So do the long ones. -->
+      <!-- So do the conformance cases: a worker has 500 ms to connect again, which it can miss beside the compilers. -->
+      <id>clients</id>
+      <activation>
+        <property>
+          <name>suite</name>
+          <value>clients</value>
+        </property>
+      </activation>
+      <properties>
+        <test.forks>1</test.forks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- So do the long tests. -->
       <id>soak</id>
       <activation>
         <property>
