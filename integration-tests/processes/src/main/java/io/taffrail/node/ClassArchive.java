@@ -8,7 +8,6 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
-
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

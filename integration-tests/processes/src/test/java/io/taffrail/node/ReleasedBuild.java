@@ -3,7 +3,6 @@ package io.taffrail.node;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.Prerequisites;
-
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;

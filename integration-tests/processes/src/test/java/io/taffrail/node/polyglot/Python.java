@@ -4,10 +4,8 @@ package io.taffrail.node.polyglot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-
 import io.taffrail.node.Command;
 import io.taffrail.node.ProcessLock;
-
 import java.io.File;
 import java.io.IOException;
 import java.net.URISyntaxException;
