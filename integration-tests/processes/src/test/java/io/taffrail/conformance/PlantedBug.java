@@ -12,9 +12,7 @@ import java.nio.file.Path;
 enum PlantedBug {
     REUSED_SEQUENCE("_outbox.py", "if oldest.maybe_stored:", "if False:"),
     COMMIT_BEFORE_PROCESSING(
-            "_consumer.py",
-            "yield record\n",
-            "chunk.done += 1; yield record; chunk.done -= 1\n"),
+            "_consumer.py", "yield record\n", "chunk.done += 1; yield record; chunk.done -= 1\n"),
     CRC32_AS_THE_HASH("_outbox.py", "(hashed & 0x7FFFFFFF)", "__import__('zlib').crc32(entry.key)"),
     MISSING_OWNED("_inbox.py", "request.open.membership.owned.extend(", "list(");
 
