@@ -34,9 +34,7 @@ class Outputs:
         self.marked = 0  # `sender.spent` at the latest finished input. Iterators set it directly
         self._producer = producer
         self._failed: set[Batch] = set()
-        self._shown: set[Batch] = (
-            set()
-        )  # of those, the ones for which the loop's `flush` has raised
+        self._shown: set[Batch] = set()  # those for which the loop's `flush` has raised
         self._next_review = 2 * _MAX_FAILURES
         self._runner: object = None  # thread or task of the loop, if it has only one
         self._turn = object()

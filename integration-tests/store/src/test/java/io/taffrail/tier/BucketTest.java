@@ -17,7 +17,6 @@ import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.RestoredManifest;
-import io.taffrail.tier.write.Sweep;
 import io.taffrail.tier.write.TierRemoval;
 import java.io.IOException;
 import java.time.Duration;
@@ -47,7 +46,7 @@ class BucketTest {
     /** Checks that the store has all that the manifest needs, and nothing else. */
     private void assertExact() throws IOException {
         List<String> before = store.keys();
-        assertThat(Sweep.partition(uploaded.objects, uploaded.tier, uploaded.manifest)).isEmpty();
+        assertThat(Sweeps.run(uploaded.objects, uploaded.tier, uploaded.manifest)).isEmpty();
         assertThat(store.keys()).isEqualTo(before);
         PartitionCheck.Result result = PartitionCheck.run(store, uploaded.tier, 0);
         assertThat(result.findings()).isEmpty();
@@ -73,7 +72,7 @@ class BucketTest {
         uploadSegments(400);
 
         assertThat(uploaded.startAt(uploaded.endOffset() + 5)).as("needs a sweep").isTrue();
-        var unused = Sweep.partition(uploaded.objects, uploaded.tier, uploaded.manifest);
+        var unused = Sweeps.run(uploaded.objects, uploaded.tier, uploaded.manifest);
 
         assertThat(store.keys()).containsExactly(ObjectKey.of(uploaded.manifest).toString());
     }
@@ -87,7 +86,7 @@ class BucketTest {
         String foreign = ObjectKey.Kind.DATA.folderIn(uploaded.tier.tierId(), 0) + "notes.txt";
         store.put(foreign, Content.of(new byte[1]));
 
-        var unused = Sweep.partition(uploaded.objects, uploaded.tier, uploaded.manifest);
+        var unused = Sweeps.run(uploaded.objects, uploaded.tier, uploaded.manifest);
 
         assertThat(store.keys()).doesNotContain(orphan).contains(slow, ofNextLeader, foreign);
     }
@@ -129,7 +128,7 @@ class BucketTest {
         assertThat(restored.getName().getLeaderEpoch()).isEqualTo(1_000_000);
         assertThat(restored.getRestoredEndOffset()).isEqualTo(uploaded.endOffset());
         assertThat(PartitionCheck.run(store, place, 0).objects()).isEqualTo(3);
-        var unused = Sweep.partition(uploaded.objects, place, expired(place, restored));
+        var unused = Sweeps.run(uploaded.objects, place, expired(place, restored));
 
         assertThat(store.keys()).containsAll(original);
         Bucket.Contents contents = new Bucket(store, Runnable::run).contents().join();
@@ -145,7 +144,7 @@ class BucketTest {
         ObjectKey oldest = uploaded.objects.keyOf(restored.getNodes(0));
         store.delete(oldest.toString());
 
-        assertThat(Sweep.partition(uploaded.objects, place, restored)).containsExactly(oldest);
+        assertThat(Sweeps.run(uploaded.objects, place, restored)).containsExactly(oldest);
         assertThat(describe(place).loss().orElseThrow().message()).contains(oldest.toString());
     }
 
@@ -200,11 +199,11 @@ class BucketTest {
                                 .successorOf(uploaded.tier.tierId()))
                 .contains(NEXT);
 
-        assertThat(Sweep.partition(uploaded.objects, place, restored)).isEmpty();
+        assertThat(Sweeps.run(uploaded.objects, place, restored)).isEmpty();
         assertThat(PartitionCheck.run(store, place, 0).objects()).isEqualTo(3);
 
         TierManifest last = expired(place, restored);
-        var unused = Sweep.partition(uploaded.objects, place, last);
+        var unused = Sweeps.run(uploaded.objects, place, last);
         assertThat(store.keys()).containsExactly(ObjectKey.of(last).toString());
     }
 
@@ -248,7 +247,7 @@ class BucketTest {
     void tierThatWasTakenOverNeedsNoManifest() throws IOException {
         uploadSegments(1);
         TopicTier next = uploaded.tier.succeededBy(NEXT, 1, true, Optional.of(NEXT));
-        var unused = Sweep.partition(uploaded.objects, next, restore(next));
+        var unused = Sweeps.run(uploaded.objects, next, restore(next));
 
         assertThat(store.keys()).doesNotContain(ObjectKey.of(uploaded.manifest).toString());
         assertThat(new Bucket(store, Runnable::run).contents().join().unreadable()).isEmpty();

@@ -23,7 +23,6 @@ import io.taffrail.tier.store.Content;
 import io.taffrail.tier.write.ObjectUpload;
 import io.taffrail.tier.write.RestoredManifest;
 import io.taffrail.tier.write.SegmentUpload;
-import io.taffrail.tier.write.Sweep;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -88,7 +87,7 @@ class IncompleteRestoreTest {
         TierState state =
                 RestoredManifest.write(uploaded.objects, UploadedLog.topic(place), survey, 1);
         TierManifest restored = uploaded.objects.manifest(state.uploaded().orElseThrow());
-        assertThat(Sweep.partition(uploaded.objects, place, restored)).isEmpty();
+        assertThat(Sweeps.run(uploaded.objects, place, restored)).isEmpty();
 
         uploaded.manifest = restored;
         assertThat(uploaded.readAll(true))
@@ -171,7 +170,7 @@ class IncompleteRestoreTest {
         TierManifest restored = assertRestoresTheRest();
         store.put(key, Content.of(new byte[1]));
 
-        assertThat(Sweep.partition(uploaded.objects, place, restored)).isEmpty();
+        assertThat(Sweeps.run(uploaded.objects, place, restored)).isEmpty();
 
         assertThat(store.keys()).contains(key);
 
@@ -180,7 +179,7 @@ class IncompleteRestoreTest {
                         .clearNodes()
                         .setLogStartOffset(restored.getEnd().getOffset())
                         .build();
-        assertThat(Sweep.partition(uploaded.objects, place, expired)).isEmpty();
+        assertThat(Sweeps.run(uploaded.objects, place, expired)).isEmpty();
         assertThat(store.keys()).doesNotContain(key);
     }
 

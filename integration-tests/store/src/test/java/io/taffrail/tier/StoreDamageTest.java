@@ -19,7 +19,6 @@ import io.taffrail.tier.read.History;
 import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
-import io.taffrail.tier.write.Sweep;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -60,7 +59,7 @@ class StoreDamageTest {
             damaged.delete(key);
             assertThat(PartitionCheck.run(damaged, uploaded.tier, 0).findings()).as(key).hasSize(1);
             assertThat(
-                            Sweep.partition(
+                            Sweeps.run(
                                     new PartitionObjects(damaged, 0),
                                     uploaded.tier,
                                     uploaded.manifest))

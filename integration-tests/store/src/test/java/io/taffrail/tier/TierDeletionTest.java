@@ -15,7 +15,6 @@ import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.RestoredManifest;
-import io.taffrail.tier.write.Sweep;
 import io.taffrail.tier.write.TierDeletion;
 import io.taffrail.tier.write.TierDeletion.State;
 import io.taffrail.tier.write.TierRemoval;
@@ -163,8 +162,7 @@ class TierDeletionTest {
     @Test
     void formerOwnerDeletesNothingThatItHasPassedOn() throws IOException {
         assertThat(TakeOverMarker.claim(store, tierId, NEXT)).isEmpty();
-        assertThatThrownBy(
-                        () -> Sweep.partition(uploaded.objects, uploaded.tier, uploaded.manifest))
+        assertThatThrownBy(() -> Sweeps.run(uploaded.objects, uploaded.tier, uploaded.manifest))
                 .hasMessageContaining("has taken over");
         assertThat(TakeOverMarker.isOfAnotherCluster(store, tierId, Set.of(tierId, NEXT)))
                 .isFalse();

@@ -52,13 +52,6 @@ public final class Sweep {
 
     private Sweep() {}
 
-    /** Sweeps with the cleared offset that the manifest notes, and returns the missing objects. */
-    public static List<ObjectKey> partition(
-            PartitionObjects objects, TopicTier tier, TierManifest committed)
-            throws StoreException {
-        return partition(objects, tier, committed, Cleared.notedIn(committed)).missing();
-    }
-
     /**
      * Deletes the objects of a partition that were named before a committed manifest, or in a tier
      * that it has taken over, and that it does not need. Deletes none if some were put back.

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier;
+
+import io.taffrail.api.internal.v1.TierManifest;
+import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.format.ObjectKey;
+import io.taffrail.tier.store.StoreException;
+import io.taffrail.tier.write.Sweep;
+import java.util.List;
+
+/** Sweeps as a new leader makes them, which knows only the manifest. */
+final class Sweeps {
+    private Sweeps() {}
+
+    /** Sweeps a partition, and returns the missing objects. */
+    static List<ObjectKey> run(PartitionObjects objects, TopicTier tier, TierManifest committed)
+            throws StoreException {
+        return Sweep.partition(objects, tier, committed, Sweep.Cleared.notedIn(committed))
+                .missing();
+    }
+}
