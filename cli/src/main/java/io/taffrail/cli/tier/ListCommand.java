@@ -51,8 +51,9 @@ final class ListCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         try (StoreReader reader = store.open()) {
             Bucket.Contents contents = reader.contents();
-            Map<TierId, String> unreadable = contents.unreadable();
-            List<StoredTopic> topics = reader.describeAll(contents.readable(), this::noteGone);
+            Bucket.Inventory inventory = reader.describeAll(contents);
+            List<StoredTopic> topics = inventory.topics();
+            Map<TierId, String> unreadable = inventory.unreadable();
             if (output.json()) {
                 printJson(contents, topics, unreadable);
             } else {
@@ -68,14 +69,6 @@ final class ListCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
-    }
-
-    private void noteGone(Bucket.Folder folder) {
-        streams.err()
-                .println(
-                        "the tier "
-                                + folder.tier().tierId()
-                                + " is not listed, because it was deleted or taken over meanwhile");
     }
 
     private static Table table(

@@ -10,14 +10,11 @@ import io.taffrail.tier.bucket.StoredTopic;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.function.Consumer;
 
 /** Reader of the topics in a store. Its methods block. For one thread. */
 final class StoreReader implements AutoCloseable {
@@ -48,21 +45,8 @@ final class StoreReader implements AutoCloseable {
         return await(bucket.describe(folder));
     }
 
-    /**
-     * Reads the manifests of several topics at a time, and returns the topics in the same order.
-     *
-     * @param gone receives each folder whose manifests were deleted since it was found
-     */
-    List<StoredTopic> describeAll(List<Bucket.Folder> folders, Consumer<Bucket.Folder> gone)
-            throws StoreException {
-        List<CompletableFuture<Optional<StoredTopic>>> topics =
-                folders.stream().map(bucket::describeIfPresent).toList();
-        List<StoredTopic> described = new ArrayList<>();
-        for (int i = 0; i < folders.size(); i++) {
-            Bucket.Folder folder = folders.get(i);
-            await(topics.get(i)).ifPresentOrElse(described::add, () -> gone.accept(folder));
-        }
-        return described;
+    Bucket.Inventory describeAll(Bucket.Contents contents) throws StoreException {
+        return await(bucket.describeAll(contents));
     }
 
     /** Downloads and checks all objects of a topic. */

@@ -160,11 +160,11 @@ class BucketTest {
     }
 
     @Test
-    void aTierWhoseManifestsAreDeletedAfterItWasFoundIsAbsent() throws IOException {
+    void aTierWhoseManifestsAreDeletedAfterItWasFoundIsStillListed() throws IOException {
         uploadSegments(1);
         Bucket bucket = new Bucket(store, Runnable::run);
-        Bucket.Folder found = bucket.contents().join().readable().get(0);
-        assertThat(bucket.describeIfPresent(found).join()).isPresent();
+        Bucket.Contents found = bucket.contents().join();
+        assertThat(bucket.describeAll(found).join().topics()).hasSize(1);
 
         for (String key : store.keys()) {
             if (key.contains("/manifests/")) {
@@ -172,8 +172,10 @@ class BucketTest {
             }
         }
 
-        assertThat(bucket.describeIfPresent(found).join()).isEmpty();
-        assertThat(bucket.describe(found))
+        Bucket.Inventory inventory = bucket.describeAll(found).join();
+        assertThat(inventory.topics()).isEmpty();
+        assertThat(inventory.unreadable()).containsOnlyKeys(uploaded.tier.tierId());
+        assertThat(bucket.describe(found.readable().get(0)))
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
                 .withMessageContaining("was deleted meanwhile");

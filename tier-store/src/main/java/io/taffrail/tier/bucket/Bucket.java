@@ -55,6 +55,13 @@ public record Bucket(ObjectStore store, Executor threads) {
         }
     }
 
+    /**
+     * Tiers of a store, each of them either as a topic or with the reason why it cannot be read.
+     *
+     * @param topics ordered by name
+     */
+    public record Inventory(List<StoredTopic> topics, SortedMap<TierId, String> unreadable) {}
+
     private record Sample(TierId tierId, Optional<Folder> folder, Optional<String> failure) {}
 
     /** Partition without its nodes, which would take too much memory for a large topic. */
@@ -159,10 +166,35 @@ public record Bucket(ObjectStore store, Executor threads) {
     }
 
     /**
+     * Describes all tiers that were found. One that has lost its manifests since then counts as
+     * unreadable, not as gone: its deletion may be in progress, and would also take a backup that
+     * is put back now.
+     */
+    public CompletableFuture<Inventory> describeAll(Contents contents) {
+        List<CompletableFuture<Optional<StoredTopic>>> described =
+                contents.readable.stream().map(this::describeIfPresent).toList();
+        return CompletableFuture.allOf(described.toArray(CompletableFuture<?>[]::new))
+                .thenApply(done -> described.stream().map(CompletableFuture::join).toList())
+                .thenApply(topics -> inventory(contents, topics));
+    }
+
+    private static Inventory inventory(Contents contents, List<Optional<StoredTopic>> topics) {
+        SortedMap<TierId, String> unreadable = new TreeMap<>(contents.unreadable);
+        for (int i = 0; i < topics.size(); i++) {
+            if (topics.get(i).isEmpty()) {
+                unreadable.put(
+                        contents.readable.get(i).tier.tierId(),
+                        "it has just lost its manifests, because its topic is being deleted or taken over");
+            }
+        }
+        return new Inventory(topics.stream().flatMap(Optional::stream).toList(), unreadable);
+    }
+
+    /**
      * Reads the highest manifest of each partition. Returns empty if the tier has lost its
      * manifests since it was found, because its topic was deleted or taken over.
      */
-    public CompletableFuture<Optional<StoredTopic>> describeIfPresent(Folder folder) {
+    private CompletableFuture<Optional<StoredTopic>> describeIfPresent(Folder folder) {
         return Lanes.map(
                         IntStream.range(0, folder.partitions).boxed().toList(),
                         partition -> summary(folder.tier, partition),
