@@ -27,6 +27,15 @@ trap end_job EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM HUP
 
+# Waits until the process $1 has ended, or SECONDS has reached $2. Fails if it still runs.
+await_process() {
+  local start=$SECONDS
+  while kill -0 "$1" 2>/dev/null; do
+    ((SECONDS < $2)) || return 1
+    if ((SECONDS - start < 10)); then sleep 0.2; else sleep 2; fi # each sleep is a process, and a run has thousands
+  done
+}
+
 # Runs Maven, and returns its exit code or OUT_OF_TIME. Unless it passes, the files of its tests stay, and their reports
 # are copied beside the log. The log ends with the output of `times`.
 #
@@ -46,10 +55,7 @@ maven_until() {
   ) </dev/null &
   job=$!
   set +m
-  while kill -0 "$job" 2>/dev/null && ((SECONDS < deadline)); do
-    sleep 0.2
-  done
-  if kill -0 "$job" 2>/dev/null; then code=$OUT_OF_TIME; else wait "$job" || code=$?; fi
+  if await_process "$job" "$deadline"; then wait "$job" || code=$?; else code=$OUT_OF_TIME; fi
   if ((code == 0)); then
     end_job
   else
