@@ -125,7 +125,8 @@ public final class ClusterNode implements AutoCloseable {
 
     /** Does the same with links that the caller controls. */
     public Closeable alsoAt(HostPort address, Links links) throws IOException {
-        Relay relay = new Relay(address, process.api(), id, links, socket -> Links.CLIENTS);
+        Relay relay =
+                new Relay(address, process.api(), id, links, (socket, nanos) -> Links.CLIENTS);
         relay.open();
         return relay::close;
     }

@@ -5,14 +5,12 @@ import io.taffrail.cli.node.NodeAddresses;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -29,6 +27,7 @@ public final class ClusterProcesses implements AutoCloseable {
     private final Links links = new Links();
     private final Map<Integer, Addresses> addresses = new TreeMap<>();
     private final Map<Integer, ClusterNode> nodes = new ConcurrentSkipListMap<>();
+    private final SocketOwners owners = new SocketOwners(this::nodesByPid);
 
     /** Addresses on which a node listens, and those at which others reach it, through relays. */
     private record Addresses(NodeAddresses own, NodeAddresses reached) {
@@ -180,21 +179,14 @@ public final class ClusterProcesses implements AutoCloseable {
 
     private List<Relay> relays(int id, Addresses node) {
         return List.of(
-                new Relay(node.reached().api(), node.own().api(), id, links, this::opener),
-                new Relay(node.reached().raft(), node.own().raft(), id, links, this::opener));
+                new Relay(node.reached().api(), node.own().api(), id, links, owners::opener),
+                new Relay(node.reached().raft(), node.own().raft(), id, links, owners::opener));
     }
 
-    private int opener(Socket accepted) {
-        Map<Long, Integer> byPid =
-                nodes().stream()
-                        .filter(ClusterNode::isAlive)
-                        .collect(Collectors.toMap(ClusterNode::pid, ClusterNode::id));
-        try {
-            OptionalLong pid = SocketOwners.opener(accepted, byPid.keySet());
-            return pid.isPresent() ? byPid.get(pid.getAsLong()) : Links.CLIENTS;
-        } catch (IOException e) {
-            throw new IllegalStateException("cannot find out which node opened " + accepted, e);
-        }
+    private Map<Long, Integer> nodesByPid() {
+        return nodes().stream()
+                .filter(ClusterNode::isAlive)
+                .collect(Collectors.toMap(ClusterNode::pid, ClusterNode::id));
     }
 
     private String controllers() {

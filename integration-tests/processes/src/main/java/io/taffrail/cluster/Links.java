@@ -6,7 +6,9 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 
 /**
  * Links between nodes, one for each direction. Data on a blocked link is held until the link is
@@ -19,25 +21,66 @@ public final class Links {
     private final Set<Way> cut = new HashSet<>();
     private final Map<Way, Duration> delays = new HashMap<>();
     private final Map<Way, Long> held = new HashMap<>();
+    private final Set<IntSupplier> unknownOpeners = ConcurrentHashMap.newKeySet();
     private long passedBytes;
 
     /** Link from one node to another. */
     private record Way(int from, int to) {}
 
     /** Blocks one direction on all connections, whichever side opened them. */
-    public synchronized void cut(int from, int to) {
-        cut.add(new Way(from, to));
+    public void cut(int from, int to) {
+        beginFault(() -> cut.add(new Way(from, to)));
     }
 
     /** Blocks both directions. */
-    public synchronized void cutBoth(int one, int other) {
-        cut(one, other);
-        cut(other, one);
+    public void cutBoth(int one, int other) {
+        beginFault(
+                () -> {
+                    cut.add(new Way(one, other));
+                    cut.add(new Way(other, one));
+                });
     }
 
     /** Delays each piece of data in one direction by {@code delay}. */
-    public synchronized void delay(int from, int to, Duration delay) {
-        delays.put(new Way(from, to), delay);
+    public void delay(int from, int to, Duration delay) {
+        beginFault(() -> delays.put(new Way(from, to), delay));
+    }
+
+    private void beginFault(Runnable change) {
+        // Look them up now. If a node is killed behind a cut, nothing shows any more which
+        // connections were its own, and their ends would pass the cut.
+        for (IntSupplier opener : unknownOpeners) {
+            lookUp(opener);
+        }
+        synchronized (this) {
+            change.run();
+        }
+    }
+
+    /**
+     * Adds a connection. To look up its opener is expensive, so that waits until there is a fault.
+     *
+     * @param opener remembers its first result
+     */
+    void add(IntSupplier opener) {
+        if (hasFaults()) {
+            lookUp(opener);
+        } else {
+            unknownOpeners.add(opener);
+        }
+    }
+
+    void remove(IntSupplier opener) {
+        unknownOpeners.remove(opener);
+    }
+
+    private void lookUp(IntSupplier opener) {
+        var unused = opener.getAsInt();
+        remove(opener);
+    }
+
+    private synchronized boolean hasFaults() {
+        return !cut.isEmpty() || !delays.isEmpty();
     }
 
     /** Unblocks all links and releases the data that is held. */
@@ -58,9 +101,11 @@ public final class Links {
     /**
      * Returns when a piece of data may pass: at once, after the delay, or when the link is healed.
      */
-    void pass(int from, int to) throws InterruptedException {
-        Duration delay = awaitOpen(new Way(from, to));
-        TimeUnit.NANOSECONDS.sleep(delay.toNanos());
+    void pass(IntSupplier from, IntSupplier to) throws InterruptedException {
+        if (hasFaults()) {
+            Duration delay = awaitOpen(new Way(from.getAsInt(), to.getAsInt()));
+            TimeUnit.NANOSECONDS.sleep(delay.toNanos());
+        }
     }
 
     synchronized void count(int bytes) {

@@ -10,7 +10,6 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.ToIntFunction;
 
 /**
  * Proxy for one port of a node. It forwards bytes as {@link Links} allow. While the node is down it
@@ -21,11 +20,17 @@ final class Relay implements AutoCloseable {
     private final HostPort target;
     private final int node;
     private final Links links;
-    private final ToIntFunction<Socket> opener;
+    private final Openers openers;
     private final Set<RelayedConnection> connections = ConcurrentHashMap.newKeySet();
     private ServerSocket server;
     private Thread acceptor;
     private Thread waiting;
+
+    /** Source of the knowledge who opened a connection. */
+    interface Openers {
+        /** Returns the id of a node, or {@link Links#CLIENTS}. */
+        int of(Socket accepted, long acceptedNanos);
+    }
 
     /**
      * Creates a relay that does not listen yet.
@@ -33,14 +38,13 @@ final class Relay implements AutoCloseable {
      * @param address address on which it listens
      * @param target the node's own port
      * @param node id of the node
-     * @param opener returns the node that opened a connection, or {@link Links#CLIENTS}
      */
-    Relay(HostPort address, HostPort target, int node, Links links, ToIntFunction<Socket> opener) {
+    Relay(HostPort address, HostPort target, int node, Links links, Openers openers) {
         this.address = address;
         this.target = target;
         this.node = node;
         this.links = links;
-        this.opener = opener;
+        this.openers = openers;
     }
 
     HostPort address() {
@@ -98,12 +102,15 @@ final class Relay implements AutoCloseable {
     }
 
     private void accept(Socket accepted) {
-        RelayedConnection connection = new RelayedConnection(accepted, node, links);
+        long acceptedNanos = System.nanoTime();
+        RelayedConnection connection =
+                new RelayedConnection(
+                        accepted, () -> openers.of(accepted, acceptedNanos), node, links);
         connections.add(connection);
         start(
                 () -> {
                     try {
-                        connection.run(opener.applyAsInt(accepted), target);
+                        connection.run(target);
                     } finally {
                         connections.remove(connection);
                     }

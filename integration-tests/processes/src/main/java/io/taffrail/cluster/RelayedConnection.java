@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.OptionalInt;
+import java.util.function.IntSupplier;
 
 /** Connection through a {@link Relay}: two sockets, and a thread for each direction. */
 final class RelayedConnection {
@@ -13,48 +15,56 @@ final class RelayedConnection {
 
     private final Socket accepted;
     private final Socket onward = new Socket();
+    private final IntSupplier lookUpOpener;
     private final int node;
     private final Links links;
-    private volatile boolean ofClient;
+    private OptionalInt opener = OptionalInt.empty();
+    private volatile boolean isRunning;
     private volatile Thread there;
     private volatile Thread back;
 
     /**
      * Creates a connection that forwards nothing yet.
      *
+     * @param lookUpOpener called at most once, when a fault depends on who opened the connection
      * @param node id of the node at the far end
      */
-    RelayedConnection(Socket accepted, int node, Links links) {
+    RelayedConnection(Socket accepted, IntSupplier lookUpOpener, int node, Links links) {
         this.accepted = accepted;
+        this.lookUpOpener = lookUpOpener;
         this.node = node;
         this.links = links;
     }
 
     /** Forwards data until one side closes the connection or it is reset. */
-    void run(int from, HostPort target) {
+    void run(HostPort target) {
+        IntSupplier from = this::opener;
+        IntSupplier to = () -> node;
+        links.add(from);
         there = Thread.currentThread();
-        ofClient = from == Links.CLIENTS;
+        isRunning = true;
         try {
             accepted.setTcpNoDelay(true);
-            links.pass(from, node); // a blocked link also holds new connections
+            links.pass(from, to); // a blocked link also holds new connections
             onward.setTcpNoDelay(true);
             onward.connect(new InetSocketAddress(target.host(), target.port()));
-            back = new Thread(() -> pump(onward, accepted, node, from), "relayed-back");
+            back = new Thread(() -> pump(onward, accepted, to, from), "relayed-back");
             back.setDaemon(true);
             back.start();
-            pump(accepted, onward, from, node);
+            pump(accepted, onward, from, to);
             back.join();
         } catch (IOException e) {
             reset();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt(); // by a reset
         } finally {
+            links.remove(from);
             close(accepted);
             close(onward);
         }
     }
 
-    private void pump(Socket source, Socket sink, int from, int to) {
+    private void pump(Socket source, Socket sink, IntSupplier from, IntSupplier to) {
         try {
             InputStream in = source.getInputStream();
             byte[] piece = new byte[PIECE_BYTES];
@@ -72,8 +82,15 @@ final class RelayedConnection {
         }
     }
 
+    private synchronized int opener() {
+        if (opener.isEmpty()) {
+            opener = OptionalInt.of(lookUpOpener.getAsInt());
+        }
+        return opener.getAsInt();
+    }
+
     boolean isOfClient() {
-        return ofClient;
+        return isRunning && opener() == Links.CLIENTS;
     }
 
     /** Resets the connection on both sides at once, as a crash does. */

@@ -2,29 +2,44 @@
 package io.taffrail.cluster;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.Socket;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Collection;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.Map;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
 
 /**
- * Finds the process on this machine that opened a connection, from the list of sockets that Linux
- * shows in {@code /proc}. So one relay for each node is enough to tell its peers apart, and all
- * nodes can use the same addresses.
+ * Finds the node that opened a connection, from the list of sockets that Linux shows in {@code
+ * /proc}. So one relay for each node is enough to tell its peers apart, and all nodes can use the
+ * same addresses. A scan takes about 25 ms of CPU time, so it serves all connections that were
+ * accepted before it. Thread-safe.
  */
 final class SocketOwners {
     private static final List<Path> TABLES =
             List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
+    private static final Pattern SPACES = Pattern.compile("\\s+");
 
     private static final int LOCAL_ADDRESS = 1;
     private static final int REMOTE_ADDRESS = 2;
     private static final int INODE = 9;
 
-    private SocketOwners() {}
+    private final Supplier<Map<Long, Integer>> nodesByPid;
+    private Map<Ports, Integer> owners; // null until the first scan
+    private long scanStartNanos;
+
+    /** Ports of a connection, as the process that holds the socket sees them. */
+    private record Ports(int local, int remote) {}
+
+    SocketOwners(Supplier<Map<Long, Integer>> nodesByPid) {
+        this.nodesByPid = nodesByPid;
+    }
 
     /** Returns whether this system has such a list. */
     static boolean areShown() {
@@ -32,51 +47,59 @@ final class SocketOwners {
     }
 
     /**
-     * Returns which of {@code pids} opened the connection behind {@code accepted}, or empty if none
-     * of them did.
+     * Returns the node that holds the other end of {@code accepted}, or else {@link Links#CLIENTS}.
      */
-    static OptionalLong opener(Socket accepted, Collection<Long> pids) throws IOException {
-        Optional<String> inode = inodeOf(accepted.getPort(), accepted.getLocalPort());
-        if (inode.isEmpty()) {
-            return OptionalLong.empty();
+    synchronized int opener(Socket accepted, long acceptedNanos) {
+        if (owners == null || scanStartNanos - acceptedNanos <= 0) {
+            long startNanos = System.nanoTime();
+            try {
+                owners = scan();
+            } catch (IOException e) {
+                throw new UncheckedIOException("cannot find out which node opened " + accepted, e);
+            }
+            scanStartNanos = startNanos;
         }
-        String name = "socket:[" + inode.get() + "]";
-        return pids.stream().mapToLong(pid -> pid).filter(pid -> holds(pid, name)).findFirst();
+        return owners.getOrDefault(
+                new Ports(accepted.getPort(), accepted.getLocalPort()), Links.CLIENTS);
     }
 
-    private static Optional<String> inodeOf(int localPort, int remotePort) throws IOException {
+    private Map<Ports, Integer> scan() throws IOException {
+        Map<String, Integer> holders = new HashMap<>();
+        nodesByPid
+                .get()
+                .forEach((pid, node) -> openFiles(pid).forEach(name -> holders.put(name, node)));
+        Map<Ports, Integer> found = new HashMap<>();
         for (Path table : TABLES) {
             if (!Files.isReadable(table)) {
                 continue;
             }
             List<String> lines = Files.readAllLines(table);
             for (String line : lines.subList(1, lines.size())) {
-                String[] fields = line.strip().split("\\s+", -1);
-                if (port(fields[LOCAL_ADDRESS]) == localPort
-                        && port(fields[REMOTE_ADDRESS]) == remotePort) {
-                    return Optional.of(fields[INODE]);
+                String[] fields = SPACES.split(line.strip(), -1);
+                Integer node = holders.get("socket:[" + fields[INODE] + "]");
+                if (node != null) {
+                    found.put(
+                            new Ports(port(fields[LOCAL_ADDRESS]), port(fields[REMOTE_ADDRESS])),
+                            node);
                 }
             }
         }
-        return Optional.empty();
+        return found;
     }
 
     private static int port(String address) {
         return Integer.parseInt(address.substring(address.indexOf(':') + 1), 16);
     }
 
-    private static boolean holds(long pid, String name) {
+    private static List<String> openFiles(long pid) {
+        List<String> names = new ArrayList<>();
         Path files = Path.of("/proc", Long.toString(pid), "fd");
         try (DirectoryStream<Path> open = Files.newDirectoryStream(files)) {
-            for (Path file : open) {
-                if (name.equals(target(file))) {
-                    return true;
-                }
-            }
-        } catch (IOException e) {
-            return false; // the process has ended
+            open.forEach(file -> names.add(target(file)));
+        } catch (IOException | DirectoryIteratorException e) {
+            return List.of(); // the process has ended
         }
-        return false;
+        return names;
     }
 
     private static String target(Path file) {

@@ -13,8 +13,10 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
-import java.util.Set;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -25,6 +27,8 @@ class RelayTest {
     private static final int MOST_MS = 30_000;
 
     private final Links links = new Links();
+    private final AtomicInteger lookups = new AtomicInteger();
+    private volatile int opener = HERE;
     private ServerSocket node;
     private Relay relay;
 
@@ -33,8 +37,13 @@ class RelayTest {
         node = new ServerSocket(0, 10, InetAddress.getLoopbackAddress());
         node.setSoTimeout(MOST_MS);
         HostPort target = new HostPort("127.0.0.1", node.getLocalPort());
-        relay = new Relay(FreePorts.next(), target, THERE, links, accepted -> HERE);
+        relay = new Relay(FreePorts.next(), target, THERE, links, this::lookUp);
         relay.open();
+    }
+
+    private int lookUp(Socket unusedSocket, long unusedNanos) {
+        lookups.incrementAndGet();
+        return opener;
     }
 
     @AfterEach
@@ -103,6 +112,42 @@ class RelayTest {
     }
 
     @Test
+    void looksUpTheOpenerOnlyForAFaultAndBeforeItCanEnd() throws Exception {
+        try (Socket one = connect();
+                Socket other = node.accept()) {
+            assertThat(lookups).hasValue(0);
+
+            links.cut(HERE, THERE);
+            opener = Links.CLIENTS; // as for a process that has ended
+            one.shutdownOutput();
+
+            Deadline.await("the end is held", () -> links.hindered(HERE, THERE) > 0);
+            links.heal();
+            assertThat(other.getInputStream().read()).isEqualTo(-1);
+            assertThat(lookups).hasValue(1);
+        }
+    }
+
+    @Test
+    void resetsOnlyTheConnectionsOfClients() throws IOException {
+        try (Socket one = connect();
+                Socket other = node.accept()) {
+            relay.resetClients();
+            one.getOutputStream().write(7);
+            assertThat(other.getInputStream().read()).isEqualTo(7);
+        }
+        opener = Links.CLIENTS;
+        try (Socket one = connect();
+                Socket other = node.accept()) {
+            relay.resetClients();
+            assertThatThrownBy(() -> one.getInputStream().read())
+                    .isInstanceOf(SocketException.class);
+            assertThatThrownBy(() -> other.getInputStream().read())
+                    .isInstanceOf(SocketException.class);
+        }
+    }
+
+    @Test
     void resetsWhatStandsAndWhatIsHeld() throws Exception {
         try (Socket one = connect();
                 Socket other = node.accept()) {
@@ -130,7 +175,7 @@ class RelayTest {
     @Test
     void listensOnceTheNodeDoes() throws Exception {
         HostPort later = FreePorts.next();
-        try (Relay early = new Relay(FreePorts.next(), later, THERE, links, accepted -> HERE)) {
+        try (Relay early = new Relay(FreePorts.next(), later, THERE, links, this::lookUp)) {
             early.openWithNode();
             assertThatThrownBy(() -> connect(early)).isInstanceOf(ConnectException.class);
             try (ServerSocket there =
@@ -153,11 +198,16 @@ class RelayTest {
     void knowsWhoOpenedAConnection() throws IOException {
         assumeTrue(SocketOwners.areShown());
         long self = ProcessHandle.current().pid();
-        try (Socket one = new Socket(InetAddress.getLoopbackAddress(), node.getLocalPort());
-                Socket accepted = node.accept()) {
-            assertThat(one.isConnected()).isTrue();
-            assertThat(SocketOwners.opener(accepted, Set.of(1L, self))).hasValue(self);
-            assertThat(SocketOwners.opener(accepted, Set.of(1L))).isEmpty();
+        SocketOwners withSelf = new SocketOwners(() -> Map.of(1L, THERE, self, HERE));
+        SocketOwners withoutSelf = new SocketOwners(() -> Map.of(1L, THERE));
+        for (int i = 0; i < 2; i++) { // the second connection is newer than the first scan
+            try (Socket one = new Socket(InetAddress.getLoopbackAddress(), node.getLocalPort());
+                    Socket accepted = node.accept()) {
+                long nanos = System.nanoTime();
+                assertThat(one.isConnected()).isTrue();
+                assertThat(withSelf.opener(accepted, nanos)).isEqualTo(HERE);
+                assertThat(withoutSelf.opener(accepted, nanos)).isEqualTo(Links.CLIENTS);
+            }
         }
     }
 
