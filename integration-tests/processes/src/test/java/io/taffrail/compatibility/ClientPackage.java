@@ -40,10 +40,11 @@ enum ClientPackage {
     NODE(ReleasedNames.NODE, "mjs") {
         @Override
         void build(Path copy) throws IOException {
-            Command.of("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit")
+            NodePackage.installLibraries(copy);
+            Command.of(copy.resolve("node_modules/.bin/tsc"), "--noCheck")
                     .in(copy)
-                    .runToInstall();
-            Command.of("npx", "tsc", "--noCheck").in(copy).run().requireDone();
+                    .run()
+                    .requireDone();
         }
 
         @Override

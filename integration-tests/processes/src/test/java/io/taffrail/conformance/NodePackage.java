@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.conformance;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.taffrail.node.Command;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -27,18 +29,35 @@ public final class NodePackage {
             String script =
                     "tar -c --exclude=node_modules --exclude=build node vectors | tar -x -C '%s'";
             Toolchain.shell(Toolchain.CLIENTS, script.formatted(folder)).run().requireDone();
-            Command.of(
-                            "npm",
-                            "ci",
-                            "--ignore-scripts",
-                            "--prefer-offline",
-                            "--no-audit",
-                            "--no-fund")
-                    .in(folder.resolve("node"))
-                    .runToInstall();
-            Command.of("npx", "tsc").in(folder.resolve("node")).run().requireDone();
-            copy = folder.resolve("node");
+            Path node = folder.resolve("node");
+            download(node);
+            Command.of(node.resolve("node_modules/.bin/tsc")).in(node).run().requireDone();
+            copy = node;
         }
         return copy;
+    }
+
+    /**
+     * Installs the libraries of another version of the package. If it locks the same ones as this
+     * version, links to those.
+     */
+    public static void installLibraries(Path other) throws IOException {
+        if (lockedLibraries(other).equals(lockedLibraries(Toolchain.NODE.source()))) {
+            Files.createSymbolicLink(
+                    other.resolve("node_modules"), built().resolve("node_modules"));
+        } else {
+            download(other);
+        }
+    }
+
+    private static JsonNode lockedLibraries(Path folder) throws IOException {
+        JsonNode lock = Json.parse(Files.readString(folder.resolve("package-lock.json")));
+        return ((ObjectNode) lock.get("packages")).without(""); // "" is the package itself
+    }
+
+    private static void download(Path folder) {
+        Command.of("npm", "ci", "--ignore-scripts", "--prefer-offline", "--no-audit", "--no-fund")
+                .in(folder)
+                .runToInstall();
     }
 }
