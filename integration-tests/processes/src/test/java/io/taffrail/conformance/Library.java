@@ -3,7 +3,6 @@ package io.taffrail.conformance;
 
 import io.taffrail.node.NodeProcess;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,11 +17,8 @@ record Library(
     static final List<String> ALL_CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
 
     static Library java() {
-        String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
-        List<String> command = new ArrayList<>(List.of(java));
-        command.addAll(NodeProcess.SHORT_LIVED);
-        command.addAll(
-                List.of("-cp", System.getProperty("java.class.path"), JavaAdapter.class.getName()));
+        List<String> command = new ArrayList<>(NodeProcess.presentProgram());
+        command.add(JavaAdapter.class.getName());
         return new Library("java", ALL_CODECS, command, Map.of());
     }
 
