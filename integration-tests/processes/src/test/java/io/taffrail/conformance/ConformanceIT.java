@@ -4,7 +4,6 @@ package io.taffrail.conformance;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.polyglot.PythonExamples;
@@ -20,7 +19,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.BlockingDeque;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -97,23 +95,10 @@ class ConformanceIT {
         }
         for (var installation : installations.entrySet()) {
             try {
-                LIBRARIES.addAll(resultOf(installation.getValue()));
+                LIBRARIES.addAll(Tasks.resultOf(installation.getValue()));
             } catch (TestAbortedException e) {
                 SKIPPED.put(installation.getKey(), e);
             }
-        }
-    }
-
-    /** Waits for a task, and throws its own failure, by which a report tells the kind. */
-    @CanIgnoreReturnValue
-    private static <T> T resultOf(Future<T> task) throws Exception {
-        try {
-            return task.get();
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof Error error) {
-                throw error;
-            }
-            throw (Exception) e.getCause();
         }
     }
 
@@ -178,7 +163,7 @@ class ConformanceIT {
     @ParameterizedTest(allowZeroInvocations = true)
     @MethodSource("startSharingCases")
     void allPackagesPassBesideOtherCases(Future<?> result) throws Exception {
-        resultOf(result);
+        Tasks.resultOf(result);
     }
 
     @ParameterizedTest(allowZeroInvocations = true)

@@ -1,12 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.conformance;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+
 import io.taffrail.node.Command;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -14,24 +24,52 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the linters and the own tests of the client packages, and installs them as a user does. */
 @Timeout(900)
 @ExtendWith(SharedNode.class)
 @Tag("clients")
 class PackagesIT {
+    private static final Duration LIMIT_OF_A_PACKAGE = Duration.ofSeconds(900);
+
+    /** The packages' own tests mostly wait, while the linters of another package compute. */
+    private static final ExecutorService THREADS = Executors.newFixedThreadPool(2);
+
+    @TempDir private static Path toolsFolder;
     @TempDir private Path folder;
 
-    @ParameterizedTest
-    @EnumSource
-    void passesItsLintersAndTests(Toolchain toolchain, NodeProcess node) throws IOException {
-        String home = Toolchain.distribution(folder).toString();
-        for (Command check : toolchain.checks(folder)) {
-            check.with("TAFFRAIL_TEST_NODE", node.api().toString())
-                    .with("TAFFRAIL", home)
+    @AfterAll
+    static void stop() {
+        THREADS.shutdownNow();
+    }
+
+    /** Queues the checks of all packages, and returns their results. */
+    static List<Named<Future<?>>> startChecks(NodeProcess node) {
+        return Stream.of(Toolchain.values())
+                .map(each -> Named.<Future<?>>of(each.name(), submit(each, node)))
+                .toList();
+    }
+
+    private static Future<?> submit(Toolchain toolchain, NodeProcess node) {
+        return THREADS.submit(
+                () -> assertTimeout(LIMIT_OF_A_PACKAGE, () -> check(toolchain, node)));
+    }
+
+    private static void check(Toolchain toolchain, NodeProcess node) throws IOException {
+        Path own = Files.createDirectory(toolsFolder.resolve(toolchain.name()));
+        for (Command check : toolchain.checks(own)) {
+            SharedDistribution.offerTo(check)
+                    .with("TAFFRAIL_TEST_NODE", node.api().toString())
                     .run()
                     .requireDone();
         }
+    }
+
+    @ParameterizedTest
+    @MethodSource("startChecks")
+    void passesItsLintersAndTests(Future<?> result) throws Exception {
+        Tasks.resultOf(result);
     }
 
     @Test

@@ -51,12 +51,7 @@ final class Readme {
                 Files.createDirectories(project.resolve("tests"))
                         .resolve("orders_test." + toolchain.extension());
         Files.writeString(file, test(toolchain).code());
-        toolchain
-                .test(project, file)
-                .in(project)
-                .with("TAFFRAIL", Toolchain.distribution(project).toString())
-                .run()
-                .requireDone();
+        SharedDistribution.offerTo(toolchain.test(project, file)).in(project).run().requireDone();
     }
 
     private static Page.Block test(Toolchain toolchain) throws IOException {

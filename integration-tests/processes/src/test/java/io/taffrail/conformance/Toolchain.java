@@ -3,7 +3,6 @@ package io.taffrail.conformance;
 
 import io.taffrail.manual.Page;
 import io.taffrail.node.Command;
-import io.taffrail.node.Distribution;
 import io.taffrail.node.polyglot.Python;
 import java.io.File;
 import java.io.IOException;
@@ -117,8 +116,9 @@ enum Toolchain {
             Command.of("go", "mod", "download").in(source()).runToInstall();
             Files.copy(ADAPTERS.resolve("adapter.go"), project.resolve("adapter.go"));
             Files.copy(source().resolve("go.sum"), project.resolve("go.sum"));
+            // The examples require the same version, so Go compiles the package once for both.
             String build =
-                    "go mod init adapter && go mod edit -replace taffrail.io/api='%s' && go mod tidy && go build -race";
+                    "go mod init adapter && go mod edit -require taffrail.io/api@v0.0.0 -replace taffrail.io/api='%s' && go mod tidy && go build -race";
             shell(project, build.formatted(source())).run().requireDone();
             List<String> command = List.of(project.resolve("adapter").toString());
             return List.of(
@@ -284,11 +284,6 @@ enum Toolchain {
                         style);
         return new Library(
                 name, Library.ALL_CODECS, command, Map.of("PYTHONPATH", packages.toString()));
-    }
-
-    /** Returns a distribution for the packages' fixtures, which it unpacks in this folder. */
-    static Path distribution(Path folder) throws IOException {
-        return Distribution.unpack(Files.createTempDirectory(folder, ".distribution"));
     }
 
     static Command shell(Path folder, String script) {
