@@ -107,6 +107,10 @@
               <goals>
                 <goal>test</goal>
               </goals>
+              <!-- The tests end before the second compiler pays off. So does Maven: see .mvn/jvm.config of the project. -->
+              <properties>
+                <argLine>-XX:TieredStopAtLevel=1</argLine>
+              </properties>
               <streamLogsOnFailures>true</streamLogsOnFailures>
             </configuration>
             <executions>
