@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(SharedNode.class)
 @Tag("clients")
 class PackagesIT {
-    private static final Duration LIMIT_OF_A_PACKAGE = Duration.ofSeconds(900);
+    private static final Duration LIMIT_OF_A_PACKAGE = Duration.ofMinutes(15);
 
     /** The packages' own tests mostly wait, while the linters of another package compute. */
     private static final ExecutorService THREADS = Executors.newFixedThreadPool(2);
