@@ -24,8 +24,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Implementation of {@link Consumer}. {@link FetchSession} keeps the slots of the partitions open
- * and holds all state under its lock. Records are decoded outside that lock.
+ * Implementation of {@link Consumer}. {@link FetchSession} holds all state under its lock, and its
+ * {@link SlotKeeper} keeps the slots of the partitions open. Records are decoded outside that lock.
  */
 public final class StreamingConsumer implements Consumer {
     private final ConsumerSettings settings;
