@@ -59,7 +59,7 @@ final class Assignments {
     private final Set<PartitionRef> unannounced = new LinkedHashSet<>();
 
     /** Takes on the coordinator's present assignment. */
-    Change follow(GroupMembership.Assignment now) {
+    Change follow(MemberPositions.Assignment now) {
         Set<PartitionRef> lost = lose(now.lost());
         Map<PartitionRef, GrantedPosition> owned = new LinkedHashMap<>();
         now.owned().forEach(each -> owned.put(ref(each), each));

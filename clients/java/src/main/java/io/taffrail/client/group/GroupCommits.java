@@ -41,16 +41,25 @@ final class GroupCommits {
     private final Connection connection;
     private final String groupId;
     private final GroupMembership membership;
+    private final MemberPositions positions;
+    private final MemberOutputs outputs;
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>(); // for the next request
     private boolean running;
     private boolean pausing; // after an automatic commit
     private boolean dueAfterPause;
     private volatile Optional<TaffrailException> lastFailure = Optional.empty();
 
-    GroupCommits(Connection connection, String groupId, GroupMembership membership) {
+    GroupCommits(
+            Connection connection,
+            String groupId,
+            GroupMembership membership,
+            MemberPositions positions,
+            MemberOutputs outputs) {
         this.connection = connection;
         this.groupId = groupId;
         this.membership = membership;
+        this.positions = positions;
+        this.outputs = outputs;
     }
 
     /**
@@ -84,7 +93,7 @@ final class GroupCommits {
         }
         int pauseMs =
                 Ints.constrainToRange(
-                        membership.uncommitted().size(), SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS);
+                        positions.uncommitted().size(), SHORTEST_PAUSE_MS, LONGEST_PAUSE_MS);
         connection.later(Duration.ofMillis(pauseMs), this::endPause);
         var unused = commit();
     }
@@ -102,7 +111,7 @@ final class GroupCommits {
 
     private void run(List<CompletableFuture<Void>> callers) {
         var unused =
-                commit(membership.uncommitted())
+                commit(positions.uncommitted())
                         .whenComplete(
                                 (done, failure) -> {
                                     note(failure);
@@ -143,7 +152,7 @@ final class GroupCommits {
 
     /** Commits these positions, independently of other requests. */
     CompletableFuture<Void> commit(List<GrantedPosition> all) {
-        if (all.isEmpty() && !membership.isReleasing()) {
+        if (all.isEmpty() && !positions.isReleasing()) {
             return CompletableFuture.completedFuture(null);
         }
         return afterOutputs().thenCompose(unused -> send(all));
@@ -151,8 +160,7 @@ final class GroupCommits {
 
     /** Waits for the client's earlier records, at most for the request timeout. */
     CompletableFuture<Void> afterOutputs() {
-        return membership
-                .afterOutputs()
+        return outputs.stored()
                 .orTimeout(connection.settings().requestTimeout().toMillis(), TimeUnit.MILLISECONDS)
                 .exceptionallyCompose(
                         why ->
@@ -176,11 +184,11 @@ final class GroupCommits {
             return CompletableFuture.completedFuture(null);
         }
         int count = Math.min(all.size(), MAX_POSITIONS);
-        List<GrantedPosition> positions = all.subList(0, count);
+        List<GrantedPosition> sent = all.subList(0, count);
         CommitRequest request =
                 CommitRequest.newBuilder()
                         .setGroupId(groupId)
-                        .addAllPositions(GroupPositionTranslator.toProto(positions))
+                        .addAllPositions(GroupPositionTranslator.toProto(sent))
                         .build();
         return UnaryCall.readAt( // a repetition changes nothing
                         membership.broker(),
@@ -190,7 +198,7 @@ final class GroupCommits {
                         "cannot commit positions of group " + groupId)
                 .thenCompose(
                         response -> {
-                            var refusal = apply(positions, response);
+                            var refusal = apply(sent, response);
                             return refusal.isPresent()
                                     ? CompletableFuture.failedFuture(refusal.get())
                                     : send(all.subList(count, all.size()));
@@ -198,18 +206,17 @@ final class GroupCommits {
     }
 
     /** Applies the results of a request. Returns why a position was not stored, if any was not. */
-    private Optional<TaffrailException> apply(
-            List<GrantedPosition> positions, CommitResponse response) {
+    private Optional<TaffrailException> apply(List<GrantedPosition> sent, CommitResponse response) {
         Optional<TaffrailException> refusal = Optional.empty();
-        for (int n = 0; n < Math.min(positions.size(), response.getResultsCount()); n++) {
-            GrantedPosition position = positions.get(n);
+        for (int n = 0; n < Math.min(sent.size(), response.getResultsCount()); n++) {
+            GrantedPosition position = sent.get(n);
             if (response.getResults(n).getCode() == 0) {
-                membership.committed(position);
+                positions.committed(position);
                 continue;
             }
             Failure failure = Failure.of(response.getResults(n), connection.door());
             if (failure.is(LogError.GRANT_LOST)) {
-                membership.lost(position);
+                positions.lost(position);
             } else {
                 refusal =
                         Optional.of(

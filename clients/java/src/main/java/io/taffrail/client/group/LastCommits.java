@@ -31,24 +31,30 @@ final class LastCommits {
     private final Connection connection;
     private final String groupId;
     private final GroupMembership membership;
+    private final MemberPositions positions;
+    private final MemberOutputs outputs;
     private final GroupCommits commits;
 
     LastCommits(
             Connection connection,
             String groupId,
             GroupMembership membership,
+            MemberPositions positions,
+            MemberOutputs outputs,
             GroupCommits commits) {
         this.connection = connection;
         this.groupId = groupId;
         this.membership = membership;
+        this.positions = positions;
+        this.outputs = outputs;
         this.commits = commits;
     }
 
     /** Leaves out a poll whose work may have failed, because close also runs after an exception. */
     void processedAtClose(PolledRecords lastPoll) {
         Map<PartitionRef, Long> unfinished = lastPoll.unfinished();
-        List<GroupMembership.Progress> open =
-                membership.progress().stream()
+        List<MemberPositions.Progress> open =
+                positions.progress().stream()
                         .filter(each -> each.processed().position().offset() < each.nextOffset())
                         .toList();
         if (unfinished.isEmpty()) {
@@ -58,26 +64,25 @@ final class LastCommits {
                                 + " call commit(record) in onRevoked",
                         groupId);
             }
-            membership.processedAll();
+            positions.processedAll();
             return;
         }
-        for (GroupMembership.Progress each : open) {
+        for (MemberPositions.Progress each : open) {
             long end =
                     Math.min(
                             each.nextOffset(),
                             unfinished.getOrDefault(
                                     Assignments.ref(each.processed()), Long.MAX_VALUE));
             if (end > each.processed().position().offset()) {
-                membership.processed(
-                        each.processed().at(new LogPosition(end, OptionalInt.empty())));
+                positions.processed(each.processed().at(new LogPosition(end, OptionalInt.empty())));
             }
         }
     }
 
     /** Leaves the group with the processed positions. Only logs a failure to store them. */
     void leave() {
-        List<GrantedPosition> uncommitted = membership.uncommitted();
-        boolean mayCommit = await(membership.afterOutputs().thenApply(unused -> true)).isPresent();
+        List<GrantedPosition> uncommitted = positions.uncommitted();
+        boolean mayCommit = await(outputs.stored().thenApply(unused -> true)).isPresent();
         boolean isStored =
                 await(connection.track(membership.leave(mayCommit))).orElse(false) && mayCommit;
         if (!isStored && !uncommitted.isEmpty()) {

@@ -4,7 +4,6 @@ package io.taffrail.client.group;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Outputs;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -36,9 +35,12 @@ final class MemberOutputs {
         return watch.settled().thenAccept(found -> found.ifPresent(this::fail));
     }
 
-    /** Returns why no further position may be stored. */
-    Optional<TaffrailException> loss() {
-        return Optional.ofNullable(loss.get());
+    /** Throws the reason why no further position may be stored, if there is one. */
+    void throwLoss() {
+        TaffrailException why = loss.get();
+        if (why != null) {
+            throw why;
+        }
     }
 
     private void fail(TaffrailException why) {

@@ -12,16 +12,19 @@ import java.util.OptionalLong;
 /** Source of a group consumer's statistics. Called under the consumer's monitor. */
 final class MemberStatistics {
     private final GroupMembership membership;
+    private final MemberPositions positions;
     private final StreamingConsumer reader;
     private final Assignments assignments;
     private final PartitionEnds ends;
 
     MemberStatistics(
             GroupMembership membership,
+            MemberPositions positions,
             StreamingConsumer reader,
             Assignments assignments,
             PartitionEnds ends) {
         this.membership = membership;
+        this.positions = positions;
         this.reader = reader;
         this.assignments = assignments;
         this.ends = ends;
@@ -35,7 +38,7 @@ final class MemberStatistics {
     ConsumerStats of(
             boolean isMember, Optional<TaffrailException> lastFailure, long processedCount) {
         List<ConsumerStats.Partition> partitions =
-                isMember ? membership.progress().stream().map(this::statsOf).toList() : List.of();
+                isMember ? positions.progress().stream().map(this::statsOf).toList() : List.of();
         boolean lacksTopic = partitions.isEmpty() && membership.missingTopic().isPresent();
         boolean knowsLag =
                 isMember && !lacksTopic && partitions.stream().allMatch(each -> each.lag() != null);
@@ -47,12 +50,12 @@ final class MemberStatistics {
                 0,
                 0,
                 0,
-                membership.lostCount(),
+                positions.lostCount(),
                 knowsLag ? partitions.stream().mapToLong(ConsumerStats.Partition::lag).sum() : null,
                 partitions);
     }
 
-    private ConsumerStats.Partition statsOf(GroupMembership.Progress progress) {
+    private ConsumerStats.Partition statsOf(MemberPositions.Progress progress) {
         PartitionRef partition = Assignments.ref(progress.processed());
         return ends.stats(
                 partition,

@@ -37,7 +37,7 @@ final class PartitionEnds {
 
     /** Returns the statistics of a partition, given the high watermark of its last response. */
     ConsumerStats.Partition stats(
-            PartitionRef partition, GroupMembership.Progress progress, OptionalLong fetchedEnd) {
+            PartitionRef partition, MemberPositions.Progress progress, OptionalLong fetchedEnd) {
         if (started.compareAndSet(false, true)) {
             connection.later(Duration.ZERO, this::refresh);
         }

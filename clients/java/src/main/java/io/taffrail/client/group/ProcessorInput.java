@@ -117,7 +117,7 @@ public final class ProcessorInput {
             return;
         }
         for (ConsumerRecord last : lastRecords) {
-            consumer.membership().processed(last.grant().orElseThrow().at(Assignments.after(last)));
+            consumer.positions().processed(last.grant().orElseThrow().at(Assignments.after(last)));
             finished.remove(last.partitionRef(), last);
         }
     }
@@ -138,7 +138,7 @@ public final class ProcessorInput {
     }
 
     public void release(Collection<GrantedPosition> grants) {
-        consumer.membership().release(grants);
+        consumer.positions().release(grants);
     }
 
     /**
@@ -170,7 +170,7 @@ public final class ProcessorInput {
             consumer.pause(partitions);
             for (PartitionRef partition : partitions) {
                 GrantedPosition grant = consumer.requireAssigned(partition);
-                consumer.membership().hold(grant);
+                consumer.positions().hold(grant);
                 add(new Change(Kind.ASSIGNED, partition, Optional.of(grant)));
             }
         }

@@ -67,6 +67,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final Admin admin;
     private final Runnable onClose;
     private final StreamingConsumer reader;
+    private final MemberOutputs outputs;
+    private final MemberPositions positions;
     private final GroupMembership membership;
     private final GroupCommits commits;
     private final MemberStatistics statistics;
@@ -107,21 +109,30 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         this.pace = new PollPace(settings);
         this.returned = new ReturnedRecords(groupId, topics);
         this.reader = new StreamingConsumer(settings.reading(), connection, admin, () -> {});
+        this.outputs = new MemberOutputs(connection.outputs().newWatch(), groupId, reader::wakeup);
+        this.positions =
+                new MemberPositions(
+                        groupId,
+                        settings.listener() != AssignmentListener.NONE,
+                        outputs,
+                        reader::wakeup);
         this.membership =
                 new GroupMembership(
                         connection,
                         MembershipTerms.of(
                                 groupId, topics, settings, connection.settings().clientId()),
-                        settings.listener() != AssignmentListener.NONE,
+                        positions,
                         reader::wakeup);
-        this.commits = new GroupCommits(connection, groupId, membership);
+        this.commits = new GroupCommits(connection, groupId, membership, positions, outputs);
         this.statistics =
                 new MemberStatistics(
                         membership,
+                        positions,
                         reader,
                         assignments,
                         new PartitionEnds(connection, admin, this::assignment));
-        this.lastCommits = new LastCommits(connection, groupId, membership, commits);
+        this.lastCommits =
+                new LastCommits(connection, groupId, membership, positions, outputs, commits);
     }
 
     @Override
@@ -164,7 +175,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             long nowNanos = System.nanoTime();
             membership.start();
             if (settings.autoCommit()) {
-                membership.processedAll();
+                positions.processedAll();
                 commits.commitSoon();
             }
             processedCount = returnedCount;
@@ -190,7 +201,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 && bytes < RecordBytes.FULL_LIST
                 && !woken
                 && !closed
-                && !membership.hasChange()) {
+                && !positions.hasChange()) {
             Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
             List<ConsumerRecord> more;
             try {
@@ -207,7 +218,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         if (records.size() < maxRecords && woken) {
             woken = false; // else it would also end all later lists of a backlog
         }
-        Set<PartitionRef> lost = membership.newlyLost();
+        Set<PartitionRef> lost = positions.newlyLost();
         records.removeIf(record -> lost.contains(record.partitionRef()));
         return records;
     }
@@ -215,8 +226,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private List<ConsumerRecord> awaitRecords(
             long deadlineNanos, int maxRecords, boolean onePartition) {
         while (true) {
+            outputs.throwLoss();
             membership.throwFailure();
-            membership.takeChange().ifPresent(this::follow);
+            positions.takeChange().ifPresent(this::follow);
             if (closed) {
                 return List.of();
             }
@@ -257,7 +269,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             Consumer.Position at = reader.position(each.getKey());
             if (at.offset().isPresent()) {
                 LogPosition to = new LogPosition(at.offset().getAsLong(), at.leaderEpoch());
-                moved |= membership.passGap(each.getValue().at(to));
+                moved |= positions.passGap(each.getValue().at(to));
             }
         }
         return moved;
@@ -312,7 +324,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                                 stopReading(partition);
                             }
                         });
-        connection.later(UNKNOWN_TOPIC_DELAY, membership::lookAgain);
+        connection.later(UNKNOWN_TOPIC_DELAY, positions::lookAgain);
     }
 
     /**
@@ -353,9 +365,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      * this member may not process.
      */
     private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        List<GrantedPosition> positions = assignments.positionsAfter(records);
-        positions.forEach(each -> returned.add(ref(each), each));
-        for (GrantedPosition refused : membership.deliver(positions)) {
+        List<GrantedPosition> next = assignments.positionsAfter(records);
+        next.forEach(each -> returned.add(ref(each), each));
+        for (GrantedPosition refused : positions.deliver(next)) {
             stopReading(ref(refused)); // starts again at the position before these records
         }
         List<ConsumerRecord> granted = assignments.withGrants(records);
@@ -381,6 +393,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return membership;
     }
 
+    MemberPositions positions() {
+        return positions;
+    }
+
     GroupCommits commits() {
         return commits;
     }
@@ -398,11 +414,15 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         if (transactions.isPresent()) {
             throw new IllegalStateException("the consumer has a transactional producer already");
         }
-        membership.releaseAll(); // earlier polls are not part of a transaction
+        positions.releaseAll(); // earlier polls are not part of a transaction
         transactions =
                 Optional.of(
                         new TransactionInput(
-                                membership, commits, () -> transactions = Optional.empty()));
+                                membership,
+                                positions,
+                                outputs,
+                                commits,
+                                () -> transactions = Optional.empty()));
         return transactions.get();
     }
 
@@ -416,7 +436,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     /** Reads what is assigned now, and informs the application. */
-    private void follow(GroupMembership.Assignment now) {
+    private void follow(MemberPositions.Assignment now) {
         Assignments.Change change;
         synchronized (this) {
             change = assignments.follow(now);
@@ -431,7 +451,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             inform(change.lost(), change.revoked(), now.revoked());
         } finally {
             if (!assignments.unannounced().isEmpty()) {
-                membership.lookAgain(); // so that no record comes before the listener's seek
+                positions.lookAgain(); // so that no record comes before the listener's seek
             }
         }
     }
@@ -456,7 +476,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 listener.onRevoked(newlyRevoked);
             }
         } finally {
-            membership.announced(toRelease);
+            positions.announced(toRelease);
         }
         if (!assignments.unannounced().isEmpty() && !left) {
             listener.onAssigned(new LinkedHashSet<>(assignments.unannounced()));
@@ -492,7 +512,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         if (Thread.holdsLock(polling) && finishing) {
             lastCommits.processedAtClose(lastPoll);
         } else {
-            membership.processedAll();
+            positions.processedAll();
         }
         return commits.commit();
     }
@@ -504,7 +524,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             processed
                     .grant()
                     .or(() -> grant(processed.partitionRef()))
-                    .ifPresent(grant -> membership.processed(grant.at(after(processed))));
+                    .ifPresent(grant -> positions.processed(grant.at(after(processed))));
         }
         return commits.commit();
     }
@@ -549,7 +569,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             return; // a reset during the lookup counts (G1)
         }
         GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
-        membership.seek(to);
+        positions.seek(to);
         if (assignments.isRead(partition)) {
             reader.seek(partition, start(to));
         }

@@ -17,6 +17,8 @@ import java.util.concurrent.ConcurrentHashMap;
 /** Records that a group consumer has returned since the last transaction (T6). Thread-safe. */
 public final class TransactionInput {
     private final GroupMembership membership;
+    private final MemberPositions positions;
+    private final MemberOutputs outputs;
     private final GroupCommits commits;
     private final Runnable onDetach;
 
@@ -43,8 +45,15 @@ public final class TransactionInput {
         }
     }
 
-    TransactionInput(GroupMembership membership, GroupCommits commits, Runnable onDetach) {
+    TransactionInput(
+            GroupMembership membership,
+            MemberPositions positions,
+            MemberOutputs outputs,
+            GroupCommits commits,
+            Runnable onDetach) {
         this.membership = membership;
+        this.positions = positions;
+        this.outputs = outputs;
         this.commits = commits;
         this.onDetach = onDetach;
     }
@@ -81,7 +90,7 @@ public final class TransactionInput {
      * if one has failed unseen, and then the consumer's polls fail too.
      */
     public CompletableFuture<Void> afterOutputs() {
-        membership.markOutputs();
+        outputs.mark();
         return commits.afterOutputs();
     }
 
@@ -89,8 +98,8 @@ public final class TransactionInput {
     public void committed(List<Span> spans) {
         for (Span span : spans) {
             aborted.remove(span.to.partition());
-            membership.committed(span.to);
-            membership.processed(span.to);
+            positions.committed(span.to);
+            positions.processed(span.to);
         }
     }
 
@@ -100,7 +109,7 @@ public final class TransactionInput {
      */
     public void rewind() {
         var unused = take();
-        membership.releaseUnprocessed().forEach(from -> aborted.put(from.partition(), from));
+        positions.releaseUnprocessed().forEach(from -> aborted.put(from.partition(), from));
     }
 
     /** Returns the positions to which partitions went back that have had no commit since. */

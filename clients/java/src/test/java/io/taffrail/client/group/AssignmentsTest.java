@@ -8,7 +8,7 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.group.Assignments.Change;
-import io.taffrail.client.group.GroupMembership.Assignment;
+import io.taffrail.client.group.MemberPositions.Assignment;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
