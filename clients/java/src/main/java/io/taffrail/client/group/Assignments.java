@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 
 /**
  * Partitions of a group consumer, as its application and its reader know them. Pure: it decides
- * what a new assignment changes, and the consumer acts. The consumer's monitor guards it, except
- * for the unannounced partitions, which only the polling thread uses.
+ * what a new assignment changes, and {@link ReaderAssignment} acts. The consumer's monitor guards
+ * it, except for the unannounced partitions, which only the polling thread uses.
  */
 final class Assignments {
     /**

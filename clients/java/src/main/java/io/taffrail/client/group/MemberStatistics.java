@@ -7,26 +7,25 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.fetch.StreamingConsumer;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Source of a group consumer's statistics. Called under the consumer's monitor. */
 final class MemberStatistics {
     private final GroupMembership membership;
     private final MemberPositions positions;
     private final StreamingConsumer reader;
-    private final Assignments assignments;
+    private final ReaderAssignment assignment;
     private final PartitionEnds ends;
 
     MemberStatistics(
             GroupMembership membership,
             MemberPositions positions,
             StreamingConsumer reader,
-            Assignments assignments,
+            ReaderAssignment assignment,
             PartitionEnds ends) {
         this.membership = membership;
         this.positions = positions;
         this.reader = reader;
-        this.assignments = assignments;
+        this.assignment = assignment;
         this.ends = ends;
     }
 
@@ -57,12 +56,7 @@ final class MemberStatistics {
 
     private ConsumerStats.Partition statsOf(MemberPositions.Progress progress) {
         PartitionRef partition = Assignments.ref(progress.processed());
-        return ends.stats(
-                partition,
-                progress,
-                assignments.isRead(partition)
-                        ? reader.highWatermark(partition)
-                        : OptionalLong.empty());
+        return ends.stats(partition, progress, assignment.fetchedEnd(partition));
     }
 
     /** Stops the requests for high watermarks. Any thread may call it. */

@@ -8,7 +8,6 @@ import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
-import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.Collection;
@@ -148,13 +147,14 @@ public final class ProcessorInput {
      *     would commit records that do not exist yet
      */
     public void startAt(PartitionRef partition, long offset) {
-        GrantedPosition grant = consumer.requireAssigned(partition);
+        GrantedPosition grant = consumer.readerAssignment().requireAssigned(partition);
         long committed = grant.position().offset();
         if (offset > committed) {
             new StartOffsets(admin, partition).requireInLog(offset);
         }
         if (offset != committed) { // else the position keeps its leader epoch
-            consumer.move(grant, new StartFrom.AtOffset(offset, OptionalInt.empty()));
+            consumer.readerAssignment()
+                    .move(grant, new StartFrom.AtOffset(offset, OptionalInt.empty()));
         }
     }
 
@@ -169,7 +169,7 @@ public final class ProcessorInput {
         public void onAssigned(Set<PartitionRef> partitions) {
             consumer.pause(partitions);
             for (PartitionRef partition : partitions) {
-                GrantedPosition grant = consumer.requireAssigned(partition);
+                GrantedPosition grant = consumer.readerAssignment().requireAssigned(partition);
                 consumer.positions().hold(grant);
                 add(new Change(Kind.ASSIGNED, partition, Optional.of(grant)));
             }

@@ -2,8 +2,6 @@
 package io.taffrail.client.group;
 
 import static io.taffrail.client.group.Assignments.after;
-import static io.taffrail.client.group.Assignments.isSame;
-import static io.taffrail.client.group.Assignments.ref;
 
 import io.taffrail.client.Admin;
 import io.taffrail.client.AssignmentListener;
@@ -15,29 +13,21 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.ClusterMetadata;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
-import io.taffrail.model.LogPosition;
-import io.taffrail.model.TopicId;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Implementation of {@link GroupConsumer}. The coordinator's changes arrive in the background, but
@@ -45,18 +35,13 @@ import org.slf4j.LoggerFactory;
  * than the one under which they were read. Each carries its grant, so a late commit cannot undo a
  * reset (G1).
  *
- * <p>The monitor guards the {@link Assignments}. It is not held while the listener runs.
+ * <p>The monitor guards the {@link ReaderAssignment}. It is not held while the listener runs.
  */
 public final class StreamingGroupConsumer implements GroupConsumer {
-    private static final Logger LOG = LoggerFactory.getLogger(StreamingGroupConsumer.class);
-
     /** Times that a seek waits for the end of the log. It must also work without a broker. */
     private static final Duration SEEK_PATIENCE = Duration.ofSeconds(10);
 
     private static final Duration SEEK_PATIENCE_IN_OUTAGE = Duration.ofMillis(250);
-
-    /** Delay before a topic that a broker does not know is read again. */
-    private static final Duration UNKNOWN_TOPIC_DELAY = Duration.ofSeconds(1);
 
     /** Interval at which a waiting poll looks for positions that moved without records. */
     private static final long GAP_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
@@ -74,7 +59,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final MemberStatistics statistics;
     private final LastCommits lastCommits;
     private final ReturnedRecords returned;
-    private final Assignments assignments = new Assignments();
+    private final ReaderAssignment readerAssignment;
     private final Object polling = new Object();
 
     private final PollPace pace; // guarded by polling
@@ -123,13 +108,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                                 groupId, topics, settings, connection.settings().clientId()),
                         positions,
                         reader::wakeup);
+        this.readerAssignment = new ReaderAssignment(connection, reader, positions, returned, this);
         this.commits = new GroupCommits(connection, groupId, membership, positions, outputs);
         this.statistics =
                 new MemberStatistics(
                         membership,
                         positions,
                         reader,
-                        assignments,
+                        readerAssignment,
                         new PartitionEnds(connection, admin, this::assignment));
         this.lastCommits =
                 new LastCommits(connection, groupId, membership, positions, outputs, commits);
@@ -235,7 +221,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             long waitNanos = Math.min(GAP_CHECK_NANOS, deadlineNanos - System.nanoTime());
             List<ConsumerRecord> records =
                     deliver(read(Duration.ofNanos(waitNanos), maxRecords, onePartition));
-            if ((records.isEmpty() || isGapCheckDue()) && passGaps()) {
+            if ((records.isEmpty() || isGapCheckDue()) && readerAssignment.passGaps()) {
                 commits.commitSoon();
             }
             if (!records.isEmpty()) {
@@ -259,22 +245,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return due;
     }
 
-    /**
-     * Follows the reader over offsets that retention or compaction left without records. Returns
-     * whether a position has moved.
-     */
-    private synchronized boolean passGaps() {
-        boolean moved = false;
-        for (var each : assignments.read().entrySet()) {
-            Consumer.Position at = reader.position(each.getKey());
-            if (at.offset().isPresent()) {
-                LogPosition to = new LogPosition(at.offset().getAsLong(), at.leaderEpoch());
-                moved |= positions.passGap(each.getValue().at(to));
-            }
-        }
-        return moved;
-    }
-
     private void requireOpen() {
         if (closed) {
             throw new IllegalStateException("the consumer is closed");
@@ -294,7 +264,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             return reader.poll(timeout, maxRecords, onePartition || repeatsAbortedInput());
         } catch (TaffrailException e) {
             if (e.is(LogError.UNKNOWN_TOPIC)) {
-                pauseUnknownTopics();
+                readerAssignment.pauseUnknownTopics();
             } else if (!e.retriable() || e.is(LogError.BAD_CREDENTIALS)) {
                 throw e;
             }
@@ -307,86 +277,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
      * abort the records of the others each time.
      */
     private synchronized boolean repeatsAbortedInput() {
-        return assignments.readsAgain(
+        return readerAssignment.readsAgain(
                 transactions.map(TransactionInput::aborted).orElse(List.of()));
     }
 
-    /**
-     * Stops reading deleted topics until the coordinator takes their partitions from this member.
-     * If a topic is new, the broker has not received its metadata yet.
-     */
-    private synchronized void pauseUnknownTopics() {
-        reader.failures()
-                .forEach(
-                        (partition, why) -> {
-                            if (why.is(LogError.UNKNOWN_TOPIC) && !dropUnknownEpoch(partition)) {
-                                assignments.markUnknown(partition, why);
-                                stopReading(partition);
-                            }
-                        });
-        connection.later(UNKNOWN_TOPIC_DELAY, positions::lookAgain);
-    }
-
-    /**
-     * Continues at the offset alone if the position has a leader epoch that the partition never
-     * had, which brokers report as an unknown topic (P14). Returns whether that is the case.
-     */
-    private boolean dropUnknownEpoch(PartitionRef partition) {
-        Consumer.Position at = reader.position(partition);
-        int epoch = at.leaderEpoch().orElse(-1);
-        ClusterMetadata metadata = connection.metadata();
-        boolean isSameTopic =
-                metadata.known(partition.topic())
-                        .map(topic -> TopicId.parse(topic.topicId()))
-                        .equals(at.topicId());
-        if (!isSameTopic
-                || metadata.leader(partition).filter(leader -> leader.epoch() < epoch).isEmpty()) {
-            return false;
-        }
-        long offset = at.offset().orElseThrow();
-        LOG.warn(
-                "{}: the group's position has leader epoch {}, which never existed; continuing at"
-                        + " offset {}. Reset the group if its position does not advance",
-                partition,
-                epoch,
-                offset);
-        reader.seek(partition, new StartFrom.AtOffset(offset, OptionalInt.empty(), at.topicId()));
-        return true;
-    }
-
-    private void stopReading(PartitionRef partition) {
-        if (assignments.stopReading(partition)) {
-            reader.unassign(partition);
-        }
-    }
-
-    /**
-     * Registers records as delivered, and returns them with their grants. Leaves out those that
-     * this member may not process.
-     */
     private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        List<GrantedPosition> next = assignments.positionsAfter(records);
-        next.forEach(each -> returned.add(ref(each), each));
-        for (GrantedPosition refused : positions.deliver(next)) {
-            stopReading(ref(refused)); // starts again at the position before these records
-        }
-        List<ConsumerRecord> granted = assignments.withGrants(records);
-        transactions.ifPresent(input -> note(granted, input));
+        List<ConsumerRecord> granted = readerAssignment.deliver(records);
+        transactions.ifPresent(input -> readerAssignment.note(granted, input));
         return granted;
-    }
-
-    private void note(List<ConsumerRecord> records, TransactionInput input) {
-        int first = 0;
-        for (int n = 0; n < records.size(); n++) {
-            PartitionRef partition = records.get(n).partitionRef();
-            if (n + 1 == records.size() || !records.get(n + 1).partitionRef().equals(partition)) {
-                input.polled(
-                        assignments.assigned().get(partition),
-                        records.get(first).offset(),
-                        assignments.read().get(partition).at(after(records.get(n))));
-                first = n + 1;
-            }
-        }
     }
 
     GroupMembership membership() {
@@ -395,6 +293,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     MemberPositions positions() {
         return positions;
+    }
+
+    ReaderAssignment readerAssignment() {
+        return readerAssignment;
     }
 
     GroupCommits commits() {
@@ -437,30 +339,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     /** Reads what is assigned now, and informs the application. */
     private void follow(MemberPositions.Assignment now) {
-        Assignments.Change change;
-        synchronized (this) {
-            change = assignments.follow(now);
-            change.stopped().forEach(reader::unassign);
-            Map<PartitionRef, StartFrom> added = new LinkedHashMap<>();
-            change.started()
-                    .forEach((partition, position) -> added.put(partition, start(position)));
-            reader.assign(added);
-            reader.pause(added.keySet().stream().filter(assignments.paused()::contains).toList());
-        }
+        Assignments.Change change = readerAssignment.follow(now);
         try {
             inform(change.lost(), change.revoked(), now.revoked());
         } finally {
-            if (!assignments.unannounced().isEmpty()) {
+            if (!readerAssignment.unannounced().isEmpty()) {
                 positions.lookAgain(); // so that no record comes before the listener's seek
             }
         }
-    }
-
-    private static StartFrom start(GrantedPosition position) {
-        return new StartFrom.AtOffset(
-                position.position().offset(),
-                position.position().leaderEpoch(),
-                Optional.of(position.partition().topicId()));
     }
 
     private void inform(
@@ -478,16 +364,16 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         } finally {
             positions.announced(toRelease);
         }
-        if (!assignments.unannounced().isEmpty() && !left) {
-            listener.onAssigned(new LinkedHashSet<>(assignments.unannounced()));
-            assignments.announced();
+        if (!readerAssignment.unannounced().isEmpty() && !left) {
+            listener.onAssigned(new LinkedHashSet<>(readerAssignment.unannounced()));
+            readerAssignment.announced();
         }
     }
 
     @Override
-    public synchronized Set<PartitionRef> assignment() {
+    public Set<PartitionRef> assignment() {
         // Also after a session timeout. Else resume(assignment()) would leave them paused for ever.
-        return Set.copyOf(assignments.assigned().keySet());
+        return readerAssignment.assigned();
     }
 
     @Override
@@ -523,97 +409,49 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         if (returned.mayCommit(processed)) {
             processed
                     .grant()
-                    .or(() -> grant(processed.partitionRef()))
+                    .or(() -> readerAssignment.newestGrant(processed.partitionRef()))
                     .ifPresent(grant -> positions.processed(grant.at(after(processed))));
         }
         return commits.commit();
     }
 
-    private synchronized Optional<GrantedPosition> grant(PartitionRef partition) {
-        return assignments.newestGrant(partition);
-    }
-
     @Override
     public void seek(PartitionRef partition, StartFrom start) {
         requireOwnCommits(); // the records before the new position count as processed (T6)
-        GrantedPosition grant = requireAssigned(partition);
+        GrantedPosition grant = readerAssignment.requireAssigned(partition);
         StartFrom.AtOffset target = new StartOffsets(admin, partition).find(start);
-        if (start instanceof StartFrom.AtOffset && mayBeBeyondEnd(grant, target)) {
+        if (start instanceof StartFrom.AtOffset && readerAssignment.mayBeBeyondEnd(grant, target)) {
             boolean isOutage = connection.channels().outageLog().failure().isPresent();
             new StartOffsets(admin, partition)
                     .checkInLog(
                             target.offset(), isOutage ? SEEK_PATIENCE_IN_OUTAGE : SEEK_PATIENCE);
         }
-        move(grant, target);
-    }
-
-    /**
-     * Returns false for a position of an earlier leader, because the reader follows a truncation
-     * (G9).
-     */
-    private boolean mayBeBeyondEnd(GrantedPosition grant, StartFrom.AtOffset target) {
-        PartitionRef partition = ref(grant);
-        int epoch = target.leaderEpoch().orElse(Integer.MAX_VALUE);
-        return target.offset()
-                        > Math.max(grant.position().offset(), highWatermark(partition).orElse(0))
-                && connection
-                        .metadata()
-                        .leader(partition)
-                        .filter(leader -> leader.epoch() > epoch)
-                        .isEmpty();
-    }
-
-    synchronized void move(GrantedPosition grant, StartFrom.AtOffset target) {
-        PartitionRef partition = ref(grant);
-        if (!isSame(requireAssigned(partition), grant)) {
-            return; // a reset during the lookup counts (G1)
-        }
-        GrantedPosition to = grant.at(new LogPosition(target.offset(), target.leaderEpoch()));
-        positions.seek(to);
-        if (assignments.isRead(partition)) {
-            reader.seek(partition, start(to));
-        }
-    }
-
-    synchronized GrantedPosition requireAssigned(PartitionRef partition) {
-        return assignments.requireAssigned(partition);
+        readerAssignment.move(grant, target);
     }
 
     @Override
-    public synchronized void pause(Collection<PartitionRef> partitions) {
-        assignments.pause(partitions);
-        reader.pause(partitions.stream().filter(assignments::isRead).toList());
+    public void pause(Collection<PartitionRef> partitions) {
+        readerAssignment.pause(partitions);
     }
 
     @Override
-    public synchronized void resume(Collection<PartitionRef> partitions) {
-        assignments.resume(partitions);
-        reader.resume(partitions.stream().filter(assignments::isRead).toList());
+    public void resume(Collection<PartitionRef> partitions) {
+        readerAssignment.resume(partitions);
     }
 
     @Override
-    public synchronized Set<PartitionRef> paused() {
-        return Set.copyOf(assignments.paused());
+    public Set<PartitionRef> paused() {
+        return readerAssignment.paused();
     }
 
     @Override
-    public synchronized Consumer.Position position(PartitionRef partition) {
-        GrantedPosition grant = requireAssigned(partition);
-        if (assignments.isRead(partition)) {
-            return reader.position(partition);
-        }
-        return new Consumer.Position(
-                OptionalLong.empty(),
-                OptionalInt.empty(),
-                Optional.of(grant.partition().topicId()));
+    public Consumer.Position position(PartitionRef partition) {
+        return readerAssignment.position(partition);
     }
 
     @Override
-    public synchronized OptionalLong highWatermark(PartitionRef partition) {
-        requireAssigned(partition);
-        return assignments.isRead(partition)
-                ? reader.highWatermark(partition)
-                : OptionalLong.empty();
+    public OptionalLong highWatermark(PartitionRef partition) {
+        return readerAssignment.highWatermark(partition);
     }
 
     @Override
@@ -626,13 +464,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return membership
                 .lastFailure()
                 .or(reader::lastFailure)
-                .or(this::unknownPartition)
+                .or(readerAssignment::unknownPartition)
                 .or(commits::lastFailure)
                 .or(membership::missingTopic);
-    }
-
-    private synchronized Optional<TaffrailException> unknownPartition() {
-        return assignments.firstUnknown(partition -> highWatermark(partition).isPresent());
     }
 
     @Override
@@ -674,10 +508,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     /** Gives the application a chance to commit. */
     private void finish() {
-        Set<PartitionRef> partitions;
-        synchronized (this) {
-            partitions = new LinkedHashSet<>(assignments.assigned().keySet());
-        }
+        Set<PartitionRef> partitions = readerAssignment.assignedInOrder();
         if (!partitions.isEmpty()) {
             settings.listener().onRevoked(partitions);
         }
