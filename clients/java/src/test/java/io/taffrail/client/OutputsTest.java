@@ -8,14 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Named.named;
 
-import io.grpc.stub.StreamObserver;
-import io.taffrail.api.v1.CloseWriterRequest;
-import io.taffrail.api.v1.CloseWriterResponse;
-import io.taffrail.api.v1.OpenWriterRequest;
-import io.taffrail.api.v1.OpenWriterResponse;
-import io.taffrail.api.v1.TransactRequest;
-import io.taffrail.api.v1.TransactResponse;
-import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.testsupport.fake.FakeCluster;
@@ -39,7 +31,8 @@ class OutputsTest {
     /** Number of stored outputs at the time of each transaction. */
     private final Queue<Long> transactions = new ConcurrentLinkedQueue<>();
 
-    private final FakeCluster cluster = new FakeCluster(1, new FakeTransactions());
+    private final FakeCluster cluster =
+            new FakeCluster(1, new FakeTransactions(this::noteTransaction));
     private final TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
     private Producer producer;
     private GroupConsumer consumer;
@@ -164,26 +157,7 @@ class OutputsTest {
         assertThat(transactions).isEmpty();
     }
 
-    private final class FakeTransactions extends TransactionServiceGrpc.TransactionServiceImplBase {
-        @Override
-        public void openWriter(
-                OpenWriterRequest request, StreamObserver<OpenWriterResponse> answer) {
-            answer.onNext(OpenWriterResponse.getDefaultInstance());
-            answer.onCompleted();
-        }
-
-        @Override
-        public void transact(TransactRequest request, StreamObserver<TransactResponse> answer) {
-            transactions.add(cluster.partition("out", 0).endOffset());
-            answer.onNext(TransactResponse.getDefaultInstance());
-            answer.onCompleted();
-        }
-
-        @Override
-        public void closeWriter(
-                CloseWriterRequest request, StreamObserver<CloseWriterResponse> answer) {
-            answer.onNext(CloseWriterResponse.getDefaultInstance());
-            answer.onCompleted();
-        }
+    private void noteTransaction() {
+        transactions.add(cluster.partition("out", 0).endOffset());
     }
 }
