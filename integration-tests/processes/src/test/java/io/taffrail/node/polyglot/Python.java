@@ -87,7 +87,7 @@ public final class Python {
         Command.of(
                         "sh",
                         "-c",
-                        "cd lib/*/site-packages && \"$0\" -m compileall -q grpc google/protobuf _pytest",
+                        "cd lib/*/site-packages && \"$0\" -m compileall -q grpc google/protobuf google/rpc yaml _pytest",
                         INTERPRETER)
                 .in(HOME.resolve("venv"))
                 .runToInstall();
