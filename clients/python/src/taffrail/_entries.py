@@ -2,12 +2,11 @@
 """Data that the application's threads and the producer's threads pass to each other."""
 
 import math
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import TypeAlias
 
 from taffrail import _errors
-from taffrail._attempts import Attempt
 from taffrail._errors import TaffrailError
 from taffrail._records import Prepared, Stored
 from taffrail._waiting import Signal
@@ -44,10 +43,6 @@ class Batch:
     size: int = 0
     listeners: list[Listener] = field(default_factory=list)
     origins: list[object] = field(default_factory=list)  # of each entry; see `_attempts`
-    calling: set[int] = field(default_factory=set)  # records whose callback has not ended
-    seen: set[int] = field(default_factory=set)  # records whose own failure the application has got
-    informed: set[object] = field(default_factory=set)  # origins for which `result` has raised
-    is_flushed: bool = False  # `flush` has raised for it
     serial: float = math.inf  # of its first record from `send`
     sealed: bool = False
     awaited: bool = False
@@ -59,6 +54,12 @@ class Batch:
     error: TaffrailError | None = None
     finished: Signal = field(default_factory=Signal)
 
+    # Only for `_seen`, after a failure
+    calling: set[int] = field(default_factory=set)  # records whose callback has not ended
+    seen: set[int] = field(default_factory=set)  # records whose own failure the application has got
+    informed: set[object] = field(default_factory=set)  # origins for which `result` has raised
+    is_flushed: bool = False  # `flush` has raised for it
+
     def place(self, index: int) -> Stored:
         offset = None if self.offset is None else self.offset + index
         return Stored(self.topic, self.partition, offset)
@@ -66,32 +67,11 @@ class Batch:
     def failure(self) -> TaffrailError | None:
         return self.error and _errors.with_outcome(self.error, self.error.maybe_stored)
 
-    def unseen(self) -> Iterator[tuple[int, object]]:
-        """Yields the index and origin of each record whose failure is not seen, nor about to be."""
-        for at, origin in enumerate(self.origins):
-            if at not in self.calling and at not in self.seen:  # a callback's end goes this way
-                yield at, origin
-
-    def is_unreported(self) -> bool:
-        """Returns whether the next `flush` must raise, whoever calls it."""
-        return not self.is_flushed and any(each not in self.informed for _, each in self.unseen())
-
-    def unaware(self) -> set[Attempt]:
-        """Returns the running handlers that have not got the result of one of their records."""
-        return {each for _, each in self.unseen() if isinstance(each, Attempt) and each.is_running}
-
     def listen(self, index: int, extra: "Extra") -> None:
         for at, end_span in enumerate(extra.spans, index):
             self.listeners.append((at, end_span, False))
         if extra.on_delivery is not None:
             self.listeners.append((index, extra.on_delivery, True))
-            self.calling.add(index)
-
-    def end_call(self, index: int, has_returned: bool) -> None:
-        """Notes the end of the callback of a failed record. One that raises has handled nothing."""
-        if has_returned and index in self.calling:
-            self.seen.add(index)
-        self.calling.discard(index)
 
 
 class Gate:

@@ -4,12 +4,11 @@
 import contextlib
 import math
 import operator
-import weakref
 from collections.abc import Callable, Iterable, Iterator
 from time import monotonic, time_ns
 from typing import TypedDict
 
-from taffrail import _attempts, _checks, _errors, _tracing
+from taffrail import _attempts, _checks, _errors, _seen, _tracing
 from taffrail._encoding import content_of
 from taffrail._entries import Batch, Entry, Extra, Gate, OnDelivery
 from taffrail._errors import TaffrailError
@@ -25,7 +24,7 @@ from taffrail._records import (
     prepare,
     to_bytes,
 )
-from taffrail._sender import Flush, Sender, Witness
+from taffrail._sender import Flush, Sender
 from taffrail._waiting import Process, Signal, Steps
 
 _POLL_SECONDS = 0.25
@@ -52,7 +51,6 @@ class Producer:
     def __init__(self, sender: Sender) -> None:
         self._sender = sender
         self._forks = sender.connection.forks
-        self._watched: set[Entry] = set()  # for which `result` waits
 
     # Records
 
@@ -194,18 +192,17 @@ class Producer:
     def result(self, entry: Entry, timeout: float | None) -> Steps[Stored]:
         if timeout is not None and timeout < 0:  # the rest of a deadline that has passed
             timeout = 0
-        self._watched.add(entry)
+        self._sender.failures.asked.add(entry)
         try:
             batch = yield from self._await(entry, _checks.deadline(timeout))
             if batch is None:
                 raise TimeoutError("the record is not acknowledged yet, and is still being sent")
             if error := batch.failure():
-                batch.informed.add(entry.origin)
-                batch.seen.add(entry.index)
+                _seen.on_result(batch, entry)
                 raise error
             return batch.place(entry.index)
         finally:
-            self._watched.discard(entry)
+            self._sender.failures.asked.discard(entry)
 
     def _await(self, entry: Entry, deadline: float) -> Steps[Batch | None]:
         """Ends the linger of an entry's batch. Returns the batch if it is done in time."""
@@ -248,7 +245,7 @@ class Producer:
             left = f"{count} records are still being sent" if count else "callbacks are running"
             message = f"flush did not finish within {timeout} s: {left}"
             raise _errors.FlushTimeout(message, "DEADLINE_EXCEEDED", maybe_stored=True)
-        self.raise_unseen()
+        self._sender.failures.raise_unseen()
 
     def settle(self, deadline: float) -> Steps[bool]:
         """Waits for the records of all earlier calls and their callbacks, at most until a time."""
@@ -288,23 +285,6 @@ class Producer:
             deadline,
         )
 
-    def raise_unseen(self) -> None:
-        """Raises the first failure that is new to the program, or to this handler or loop."""
-        caller = _attempts.running()
-        batches = [
-            batch
-            for batch in self._sender.unseen[:]
-            if batch.is_unreported() or (caller and caller in batch.unaware())
-        ]
-        for witness in self._sender.live_witnesses():
-            batches += witness.on_flush(batches)
-        own = caller, _attempts.runner(), _attempts.thread.identity  # others learn nothing here
-        for batch in batches:
-            batch.is_flushed = True
-            batch.seen.update([at for at, origin in batch.unseen() if origin in own])
-        if batches and (first := batches[0].error):
-            raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
-
     def stats(self) -> ClientStats:
         Process.require(self._forks)
         sender = self._sender
@@ -321,9 +301,6 @@ class Producer:
         )
 
     # For Outputs
-
-    def add_witness(self, witness: Witness) -> None:
-        self._sender.witnesses.add(weakref.ref(witness, self._sender.witnesses.discard))
 
     @property
     def sender(self) -> Sender:
@@ -355,11 +332,6 @@ class Producer:
         finally:
             if in_callback:
                 reporter.is_committing = False
-
-    def unseen(self, batch: Batch) -> set[object]:
-        """Returns the origins of the records whose result the application has not asked for."""
-        asked = {entry.index for entry in self._watched.copy() if entry.batch is batch}
-        return {origin for at, origin in batch.unseen() if at not in asked}
 
     # The end
 

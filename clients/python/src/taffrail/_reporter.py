@@ -8,6 +8,7 @@ import threading
 from collections import deque
 from collections.abc import Callable
 
+from taffrail import _seen
 from taffrail._entries import Batch, OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._outage import LOG
@@ -123,7 +124,7 @@ class Reporter:
                 self.forwarded.add(callback)
                 callback.call_soon(self._report_on_loop, batch, index, callback)
             else:
-                batch.end_call(index, deliver(callback, None, batch.failure()))
+                _seen.on_callback_end(batch, index, deliver(callback, None, batch.failure()))
         batch.listeners = []
         self.delivered += _weight(batch)
         self.progress.notify()
@@ -134,7 +135,7 @@ class Reporter:
         try:
             has_returned = deliver(forwarded.callback, None, batch.failure())
         finally:
-            batch.end_call(index, has_returned)
+            _seen.on_callback_end(batch, index, has_returned)
             self.forwarded.discard(forwarded)
             self.progress.notify()
 

@@ -4,10 +4,8 @@
 import math
 import threading
 import time
-import weakref
 from collections import deque
 from dataclasses import dataclass, field
-from typing import Protocol
 
 from taffrail import _tracing
 from taffrail._connection import Connection
@@ -18,6 +16,7 @@ from taffrail._lookup import Lookup
 from taffrail._outage import Drops, Outage
 from taffrail._outbox import Outbox
 from taffrail._reporter import Reporter
+from taffrail._seen import Failures
 from taffrail._settings import Settings
 from taffrail._streams import Streams
 from taffrail._waiting import Signal, block, start_thread
@@ -25,17 +24,6 @@ from taffrail._waiting import Signal, block, start_thread
 _TICK_SECONDS = 0.25
 _GATHER_SECONDS = 0.005  # of the linger, so that a turn serves many records
 _MAX_TURN_BYTES = 1 << 20  # by which callers may run ahead of the thread
-_MAX_UNSEEN_FAILURES = 1_000
-
-
-class Witness(Protocol):
-    """Observer of the failed batches that the application may not see."""
-
-    def on_failed(self, batch: Batch) -> None:
-        """Called under the sender's lock."""
-
-    def on_flush(self, batches: list[Batch]) -> list[Batch]:
-        """Called before `flush` raises for batches. Returns further ones that its caller lacks."""
 
 
 @dataclass
@@ -61,7 +49,6 @@ class Sender:
         self.spent = 0  # bytes, so far. A lost update does no harm beyond the next turn
         self.wanted: dict[Entry, Signal] = {}
         self.flushes: deque[Flush] = deque()
-        self.witnesses: set[weakref.ref[Witness]] = set()
         self.accepting = True
         self.is_open = False  # `connect` has returned
         self.is_exiting = False  # the program ends, so no warning is held back
@@ -76,7 +63,7 @@ class Sender:
         self.stuck: TaffrailError | None = None  # reason why batches get no acknowledgement
         self.last_warnings: deque[str] = deque()  # for the thread that closes the client
         self.last_error: TaffrailError | None = None
-        self.unseen: list[Batch] = []  # failed, perhaps without a report to the application
+        self.failures = Failures()
         self.has_ended = False
         self.ended = Signal()
         self.connection = connection
@@ -124,9 +111,6 @@ class Sender:
         """Waits until the batches that are done are also reported. Not for application threads."""
         with self._lock:
             pass
-
-    def live_witnesses(self) -> list[Witness]:
-        return [witness for each in self.witnesses.copy() if (witness := each())]
 
     def buffered(self) -> tuple[int, int]:
         """Returns the number and the bytes of accepted records that are not done."""
@@ -225,7 +209,7 @@ class Sender:
             self._intake.expire(self.connection.failure, now)
             if stuck and not self._outbox.active:  # the outage lasts until a probe is answered
                 self.connection.failure = stuck
-            self._forget_reported()
+            self.failures.forget_reported()
             dropped = self._drops.take(now)
         for link in ending:
             self._streams.cancel(link)
@@ -238,13 +222,6 @@ class Sender:
         for message in dropped:
             self.reporter.warn(message)
 
-    def _forget_reported(self) -> None:
-        settled = [batch for batch in self.unseen if not batch.calling]
-        wanted = [batch for batch in settled if batch.is_unreported() or batch.unaware()]
-        del wanted[_MAX_UNSEEN_FAILURES - 1 : -1]
-        gone = set(settled).difference(wanted)
-        self.unseen = [batch for batch in self.unseen if batch not in gone]
-
     def _on_done(self, batch: Batch) -> None:
         if batch.error is None:
             self.sent += batch.count
@@ -254,11 +231,7 @@ class Sender:
             self.last_error = batch.error
             if batch.error.reason != "OFFSET_MISMATCH":  # a regular answer to `append`
                 self._drops.add(batch.topic, batch.count, batch.error)
-            if self._is_ending:  # `close` raises for what it cuts off, despite callbacks
-                batch.calling.clear()
-            self.unseen.append(batch)  # also with callbacks, which may raise
-            for witness in self.live_witnesses():
-                witness.on_failed(batch)
+            self.failures.add(batch, is_cut_off=self._is_ending)
         if batch.listeners:
             self.reporter.post(batch)
         self._on_room()

@@ -103,7 +103,7 @@ class Session:
             raise
         deadline = max(deadline, time.monotonic() + _CALLBACK_SECONDS)
         yield from self.producer.await_callbacks(deadline)
-        self.producer.raise_unseen()
+        self._sender.failures.raise_unseen()
 
     # Records
 

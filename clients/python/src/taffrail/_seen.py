@@ -1,0 +1,216 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Rule for when the application has seen that a record has failed. Other modules only report here.
+
+Each record has an origin: the call of a handler, or else the thread or task that has sent it. Its
+failure is seen once `result` has raised it, its callback has returned, or `flush` has raised it to
+its origin. Two decisions depend on that:
+
+- `Failures`, one for each client, decides whether `flush` and `close` raise.
+- `Witness`, one for each consumer or worker, decides whether an input may be finished.
+
+For example, the body of a loop sends a, b and c for input 7, a helper thread sends d, and their
+batch fails:
+
+    event                              unseen   would an input that is finished now be lost?
+    the batch fails                    a b c d  yes
+    the callback of a returns            b c d  yes
+    `result` raises for b                  c d  yes
+    `flush` raises on a third thread       c d  yes: that thread has sent none of them
+    `flush` raises again, in the loop        d  no: the loop answers for its helpers
+
+So input 7 is committed if the loop asks for input 8 after the last line. If it asks earlier, it
+ends with an error. A later `flush` does not mend that, because input 7 would not be repeated.
+"""
+
+import math
+import weakref
+from collections.abc import Iterator
+from contextvars import ContextVar
+
+from taffrail import _attempts, _errors
+from taffrail._attempts import Attempt
+from taffrail._entries import Batch, Entry
+from taffrail._errors import TaffrailError
+
+_MAX_FOR_FLUSH = 1_000  # batches
+_MAX_FOR_WITNESS = 10_000
+_TURN: ContextVar[object] = ContextVar("taffrail_turn", default=None)
+
+
+def on_result(batch: Batch, entry: Entry) -> None:
+    """Notes that `result` raises the failure of a record."""
+    batch.informed.add(entry.origin)
+    batch.seen.add(entry.index)
+
+
+def on_callback_end(batch: Batch, index: int, has_returned: bool) -> None:
+    """Notes the end of the callback of a failed record. One that raises has handled nothing."""
+    if has_returned and index in batch.calling:
+        batch.seen.add(index)
+    batch.calling.discard(index)
+
+
+def _unseen(batch: Batch) -> Iterator[tuple[int, object]]:
+    """Yields the index and origin of each record that is unseen and awaits no callback."""
+    for at, origin in enumerate(batch.origins):
+        # `on_callback_end` adds to `seen` before it takes from `calling`, so read `calling` first.
+        if at not in batch.calling and at not in batch.seen:
+            yield at, origin
+
+
+def _is_unreported(batch: Batch) -> bool:
+    """Returns whether the next `flush` must raise, whoever calls it."""
+    return not batch.is_flushed and any(each not in batch.informed for _, each in _unseen(batch))
+
+
+def _unaware_handlers(batch: Batch) -> set[Attempt]:
+    """Returns the running handlers that have not seen the failure of one of their records."""
+    return {each for _, each in _unseen(batch) if isinstance(each, Attempt) and each.is_running}
+
+
+class Failures:
+    """Failed batches of a client that `flush` may have to raise.
+
+    The sender's lock guards `add` and `forget_reported`. Any thread may use the rest.
+    """
+
+    def __init__(self) -> None:
+        self.asked: set[Entry] = set()  # `result` waits for them, and will raise their failure
+        self._batches: list[Batch] = []
+        self._witnesses: set[weakref.ref[Witness]] = set()
+
+    def add_witness(self, witness: "Witness") -> None:
+        self._witnesses.add(weakref.ref(witness, self._witnesses.discard))
+
+    def _live_witnesses(self) -> list["Witness"]:
+        return [witness for each in self._witnesses.copy() if (witness := each())]
+
+    def add(self, batch: Batch, is_cut_off: bool) -> None:
+        """Takes a batch before its callbacks run. `close` raises what it cuts off, despite them."""
+        if not is_cut_off:
+            batch.calling = {at for at, _, is_application in batch.listeners if is_application}
+        self._batches.append(batch)
+        for witness in self._live_witnesses():
+            witness.on_failed(batch)
+
+    def forget_reported(self) -> None:
+        settled = [batch for batch in self._batches if not batch.calling]
+        wanted = [batch for batch in settled if _is_unreported(batch) or _unaware_handlers(batch)]
+        del wanted[_MAX_FOR_FLUSH - 1 : -1]
+        gone = set(settled).difference(wanted)
+        self._batches = [batch for batch in self._batches if batch not in gone]
+
+    def raise_unseen(self) -> None:
+        """Raises the first failure that is new to the program, or to this handler or loop."""
+        caller = _attempts.running()
+        batches = [
+            batch
+            for batch in self._batches[:]
+            if _is_unreported(batch) or (caller and caller in _unaware_handlers(batch))
+        ]
+        for witness in self._live_witnesses():
+            batches += witness.on_flush(batches)
+        own = caller, _attempts.runner(), _attempts.thread.identity
+        for batch in batches:
+            batch.is_flushed = True
+            batch.seen.update([at for at, origin in _unseen(batch) if origin in own])
+        if batches and (first := batches[0].error):
+            raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
+
+    def unaware_origins(self, batch: Batch) -> set[object]:
+        """Returns the origins of the unseen records for which no `result` waits."""
+        asked = {entry.index for entry in self.asked.copy() if entry.batch is batch}
+        return {origin for at, origin in _unseen(batch) if at not in asked}
+
+
+class Witness:
+    """Failed batches that can stop one consumer or worker. For all threads, without a lock.
+
+    An unseen record of a handler stops it only if that handler finishes its input. Any other
+    unseen record stops it at the next finished input, unless the loop's `flush` has raised before.
+    """
+
+    def __init__(self, failures: Failures) -> None:
+        self.loss: TaffrailError | None = None  # no further input may be finished
+        self.marked = 0  # serial of the last record before the latest finished input
+        self._failures = failures
+        self._failed: set[Batch] = set()
+        self._shown: set[Batch] = set()  # those for which the loop's `flush` has raised
+        self._next_review = 2 * _MAX_FOR_WITNESS
+        self._runner: object = None  # thread or task of the loop, if it has only one
+        self._turn = object()
+        failures.add_witness(self)
+
+    def on_finished(self, serial: int) -> None:
+        """Notes that the caller has finished an input, after the records up to a serial."""
+        if attempt := _attempts.running():
+            attempt.has_finished_input = True
+        self.marked = max(self.marked, serial)
+
+    def begin_turn(self, is_automatic: bool) -> None:
+        """Makes the caller the loop, with the tasks that it starts before its next turn."""
+        self._runner, self._turn = _attempts.runner(), object()
+        _TURN.set(self._turn)
+        if is_automatic and (attempt := _attempts.running()):  # a loop inside a handler
+            attempt.has_finished_input = True
+
+    def end_turns(self) -> None:
+        self._runner = None
+
+    def on_failed(self, batch: Batch) -> None:
+        if self.loss or batch.serial == math.inf:
+            return
+        self._failed.add(batch)
+        if len(self._failed) >= self._next_review:
+            self.review()
+            self._next_review = len(self._failed) + _MAX_FOR_WITNESS
+            if sum(not each.calling for each in self._failed.copy()) > _MAX_FOR_WITNESS:
+                self._lose(batch)  # to forget one could lose its input
+
+    def on_flush(self, batches: list[Batch]) -> list[Batch]:
+        """Notes that `flush` raises for batches. Returns further ones that the loop has missed."""
+        self.review()  # first, because an input that is finished already stays lost
+        if self.loss:
+            return []
+        missed = []
+        if self._runner is not None:
+            if self._runner != _attempts.runner() and _TURN.get() is not self._turn:
+                return []
+            missed = self._flushed_by_others(batches)
+        self._shown.update(self._failed.intersection(batches), missed)
+        return missed
+
+    def _flushed_by_others(self, known: list[Batch]) -> list[Batch]:
+        return [
+            batch
+            for batch in self._failed.difference(self._shown, known)
+            if batch.is_flushed
+            and not all(isinstance(each, Attempt) for each in self._failures.unaware_origins(batch))
+        ]
+
+    def review(self) -> None:
+        """Sets `loss` if a finished input depends on an unseen record. Forgets harmless batches."""
+        for batch in self._failed.copy():
+            is_open = bool(batch.calling)
+            is_lost = False
+            for each in self._failures.unaware_origins(batch):
+                if isinstance(each, Attempt):
+                    is_open |= each.is_running or each.awaits_verdict or each.has_finished_input
+                    is_lost |= each.has_finished_input
+                elif batch not in self._shown:
+                    is_open = is_lost = True
+            if not is_open:
+                self._failed.discard(batch)
+                self._shown.discard(batch)
+            elif is_lost and batch.serial <= self.marked:
+                self._lose(batch)
+
+    def _lose(self, batch: Batch) -> None:
+        if not self.loss and (error := batch.error):
+            message = (
+                f"records for topic {batch.topic} have failed, so the input that came before "
+                f"them is not committed and will be repeated: {error.message}"
+            )
+            self.loss = TaffrailError(
+                message, error.code, error.reason, error.metadata, batch.maybe_stored
+            )
