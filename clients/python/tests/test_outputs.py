@@ -264,6 +264,58 @@ class OutputsTest(OutputsCase):
         self.forward(send)
         self.assert_leaves_at(3)
 
+    def test_the_flush_of_another_thread_shows_a_handler_nothing_of_its_helpers(self):
+        def handle(_):
+            on_another_thread(self.client.send, self.out, "no key")
+            on_another_thread(self.flush_fails)
+            consumer.stop()
+
+        self.topic += "-single"
+        self.judge.create_topic(self.topic, 1)
+        self.judge.append(self.topic, [taffrail.NewRecord("a")])
+        with self.consume() as consumer:
+            consumer.process(handle, concurrency=2)
+        self.assert_leaves_at(0)
+
+    def test_the_flush_of_a_handler_shows_another_one_nothing_of_its_helpers(self):
+        step = threading.Barrier(3, timeout=50)
+
+        def handle(record):
+            if record.offset == 0:
+                on_another_thread(self.client.send, self.out, "no key")
+            step.wait()
+            if record.offset == 1:
+                self.flush_fails()
+            step.wait()
+            consumer.stop()
+
+        with self.consume() as consumer:
+            consumer.process(handle, concurrency=3)
+        self.assert_leaves_at(0)
+
+    def work_with_a_helper(self, flush):
+        stop, flushed = threading.Event(), []
+
+        def handle(_):
+            stop.set()
+            on_another_thread(self.client.send, self.out, "no key")
+            flush()
+            flushed.append(True)
+
+        self.judge.create_queue(self.topic, self.topic)
+        self.client.work(self.topic, handle, stop=stop)
+        self.assertTrue(flushed)
+
+    def test_the_flush_of_another_thread_shows_a_worker_nothing_of_its_helpers(self):
+        with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+            self.work_with_a_helper(lambda: on_another_thread(self.flush_fails))
+
+    def test_the_only_handler_in_progress_may_flush_for_its_helpers(self):
+        self.work_with_a_helper(self.flush_fails)
+
+    def test_the_only_handler_gets_that_failure_also_after_the_flush_of_another_thread(self):
+        self.work_with_a_helper(lambda: (on_another_thread(self.flush_fails), self.flush_fails()))
+
     def test_a_result_reports_only_the_records_of_its_own_sender(self):
         for send, is_reported in (on_another_thread, False), (operator.call, True):
             with self.subTest(is_reported=is_reported):
@@ -351,6 +403,22 @@ class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
 
         await self.forward(send)
         self.assert_leaves_at(3)
+
+    async def test_only_its_own_flush_shows_a_worker_the_failure_of_a_helper(self):
+        async def work(flush_context):
+            async def handle(_):
+                stop.set()
+                await asyncio.create_task(self.client.send(self.out, "no key"), context=outside)
+                await asyncio.create_task(self.flush_fails(), context=flush_context)
+
+            stop = threading.Event()
+            await self.client.work(self.topic, handle, stop=stop)
+
+        outside = contextvars.copy_context()
+        self.judge.create_queue(self.topic, self.topic)
+        await work(flush_context=None)
+        with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+            await work(flush_context=outside)
 
     async def test_a_result_does_not_report_the_records_of_another_task(self):
         async def send_and_ask():

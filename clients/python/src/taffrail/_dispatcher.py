@@ -106,7 +106,8 @@ class Dispatcher:
         activity = self._feed.enter()
         try:
             while begun := self._begin():
-                yield from self._handle(*begun)
+                with self._subscription.outputs.handler_turn():
+                    yield from self._handle(*begun)
         finally:
             with self._lock:
                 self._workers -= 1

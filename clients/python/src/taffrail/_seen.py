@@ -20,8 +20,13 @@ batch fails:
 
 So input 7 is committed if the loop asks for input 8 after the last line. If it asks earlier, it
 ends with an error. A later `flush` does not mend that, because input 7 would not be repeated.
+
+Handlers of `work`, and of `process` with a concurrency, have no such loop. Nothing tells for which
+of them a helper has sent d. So a handler takes the part of the loop only while no other one is in
+progress, and any other caller only while none is.
 """
 
+import contextlib
 import math
 import weakref
 from collections.abc import Iterator
@@ -139,6 +144,7 @@ class Witness:
         self._next_review = 2 * _MAX_FOR_WITNESS
         self._runner: object = None  # thread or task of the loop, if it has only one
         self._turn = object()
+        self._handlers: set[object] = set()  # turns of those in progress, if there is no such loop
         failures.add_witness(self)
 
     def on_finished(self, serial: int) -> None:
@@ -157,6 +163,16 @@ class Witness:
     def end_turns(self) -> None:
         self._runner = None
 
+    @contextlib.contextmanager
+    def handler_turn(self) -> Iterator[None]:
+        """Encloses a handler that runs outside of a loop, and the `on_finished` for its input."""
+        _TURN.set(turn := object())
+        try:
+            self._handlers.add(turn)
+            yield
+        finally:
+            self._handlers.discard(turn)
+
     def on_failed(self, batch: Batch) -> None:
         if self.loss or batch.serial == math.inf:
             return
@@ -169,16 +185,23 @@ class Witness:
 
     def on_flush(self, batches: list[Batch]) -> list[Batch]:
         """Notes that `flush` raises for batches. Returns further ones that the loop has missed."""
-        self.review()  # first, because an input that is finished already stays lost
+        handlers = self._handlers.copy()  # before the review, which covers those that have ended
+        self.review()  # an input that is finished already stays lost
         if self.loss:
             return []
         missed = []
-        if self._runner is not None:
-            if self._runner != _attempts.runner() and _TURN.get() is not self._turn:
+        if handlers or self._runner is not None:
+            if not self._answers_for_helpers(handlers):
                 return []
             missed = self._flushed_by_others(batches)
         self._shown.update(self._failed.intersection(batches), missed)
         return missed
+
+    def _answers_for_helpers(self, handlers: set[object]) -> bool:
+        """Returns whether the caller is the only handler in progress, or else the loop."""
+        if handlers:
+            return handlers == {_TURN.get()}
+        return self._runner == _attempts.runner() or _TURN.get() is self._turn
 
     def _flushed_by_others(self, known: list[Batch]) -> list[Batch]:
         return [

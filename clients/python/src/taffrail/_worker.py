@@ -64,6 +64,7 @@ class Worker:
         self.closes_client = False  # at its end, because `close` was called inside it
         self._handler, self._concurrency, self._flag = handler, concurrency, stop
         self._stream = TaskStream(connection, self._queue, concurrency)
+        self._outputs = outputs
         self._settler = Settler(connection, outputs, self._queue)
         self._waiting: collections.deque[wire.Task] = collections.deque()
         self._places = Places()
@@ -141,11 +142,12 @@ class Worker:
         while place := run(self._next()):
             error: BaseException | None = None
             call = Call(self._handler, place.task)
-            try:
-                perform(attempt(call, has_policy=False))
-            except BaseException as raised:
-                error = raised
-            self._end(place, call, error)
+            with self._outputs.handler_turn():
+                try:
+                    perform(attempt(call, has_policy=False))
+                except BaseException as raised:
+                    error = raised
+                self._end(place, call, error)
 
     async def _serve_async(self) -> None:
         try:
@@ -154,22 +156,26 @@ class Worker:
             self._fail(error)
 
     async def _serve_in_tasks(self) -> None:
+        while place := await run_async(self._next()):
+            with self._outputs.handler_turn():
+                await self._handle_in_task(place)
+
+    async def _handle_in_task(self, place: Place) -> None:
         loop, own = asyncio.get_running_loop(), asyncio.current_task()
         assert own
-        while place := await run_async(self._next()):
-            call = Call(self._handler, place.task)
-            handler = asyncio.create_task(_attempt_async(call, own))  # to be cancelled alone
-            place.cancel = functools.partial(loop.call_soon_threadsafe, place.cut_off, handler)
-            if place.is_lost:
-                handler.cancel()
-            try:
-                error = await handler
-            except asyncio.CancelledError as raised:
-                error = raised if handler.cancelled() else handler.result()
-            if isinstance(error, asyncio.CancelledError) and not own.cancelling():
-                call.error = RuntimeError("the handler was cancelled")
-                call.error.__cause__, error = error, None
-            self._end(place, call, error)
+        call = Call(self._handler, place.task)
+        handler = asyncio.create_task(_attempt_async(call, own))  # to be cancelled alone
+        place.cancel = functools.partial(loop.call_soon_threadsafe, place.cut_off, handler)
+        if place.is_lost:
+            handler.cancel()
+        try:
+            error = await handler
+        except asyncio.CancelledError as raised:
+            error = raised if handler.cancelled() else handler.result()
+        if isinstance(error, asyncio.CancelledError) and not own.cancelling():
+            call.error = RuntimeError("the handler was cancelled")
+            call.error.__cause__, error = error, None
+        self._end(place, call, error)
 
     def _next(self) -> Steps[Place | None]:
         """Waits for a task. Returns None once the worker stops."""
