@@ -143,8 +143,8 @@ class Records(_Iterator[Record]):
         self._outputs = subscription.outputs if subscription.inbox.auto_commit else None
 
     async def __anext__(self) -> Record:
-        if chunk := self._chunk:
-            if outputs := self._outputs:  # `mark_done`, without the cost of a call
+        if (chunk := self._chunk) is not None:
+            if (outputs := self._outputs) is not None:  # `mark_done`, without the cost of a call
                 outputs.marked = outputs.sender.spent
             chunk.done = chunk.given
             if not chunk.interrupted and time.monotonic() < self._slice_end:

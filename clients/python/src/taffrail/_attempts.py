@@ -2,10 +2,20 @@
 """Link from a record to its origin: the call of a handler, or else a thread or task."""
 
 import asyncio
-import contextlib
 import contextvars
+import sys
 import threading
 import weakref
+from collections.abc import Callable
+from typing import TypeAlias
+
+_LoopAndTask: TypeAlias = tuple[asyncio.AbstractEventLoop | None, Callable[[], object]]
+
+current_task: Callable[[asyncio.AbstractEventLoop], object]
+if sys.version_info >= (3, 12):
+    current_task = asyncio.current_task
+else:  # 3.11 has only a Python function around this lookup, whose frame would slow each `send`
+    current_task = asyncio.tasks._current_tasks.get  # type: ignore[attr-defined]
 
 
 class Attempt:
@@ -19,7 +29,7 @@ class Attempt:
 class _Thread(threading.local):
     def __init__(self) -> None:
         self.identity = object()  # a later thread may get the same number from `get_ident`
-        self.loop: asyncio.AbstractEventLoop | None = None  # the latest that has called `task`
+        self.latest_task: _LoopAndTask = None, lambda: None
 
 
 thread = _Thread()
@@ -27,22 +37,20 @@ latest: contextvars.ContextVar[Attempt | None] = contextvars.ContextVar("attempt
 
 
 def runner() -> object:
-    """Returns a value that equals only that of the caller's task, or else of its thread."""
-    thread.loop = None
-    return task()
+    """Returns a value that equals only that of the caller's task, or else of its thread.
 
-
-def task() -> object:
-    """Works as `runner` for a coroutine. It saves the system call that finds the event loop."""
-    own = thread.loop and asyncio.current_task(thread.loop)
-    if own is None:
-        with contextlib.suppress(RuntimeError):  # this thread runs no event loop
-            thread.loop = asyncio.get_running_loop()
-            own = asyncio.current_task()
+    That of a task stays in `thread.latest_task`, with its event loop. `send` uses it again while
+    that task is the loop's current one, which saves this call and a system call to find the loop.
+    """
+    try:
+        own = asyncio.current_task()
+    except RuntimeError:  # this thread runs no event loop
+        own = None
     if own is None:
         return thread.identity
     identity = weakref.ref(own)  # a failed record must not keep the task's client alive
     hash(identity)  # which works after the end of the task only if it was done before
+    thread.latest_task = own.get_loop(), identity
     return identity
 
 

@@ -34,9 +34,15 @@ class Intake:
 
     def admit(self, entries: list[Entry], reserved: int, since: float, now: float) -> None:
         """Takes entries that arrived between two times, as far as there is room."""
-        waiting = self.waiting
-        waiting.extend(entries)
+        waiting, rest = self.waiting, iter(entries)
         runs: defaultdict[str, list[Entry]] = defaultdict(list)
+        if not waiting:  # the common case, in which entries need not pass through that queue
+            for entry in rest:
+                if entry.extra is not None and entry.extra.gate is not None:
+                    waiting.append(entry)
+                    break
+                runs[entry.topic].append(entry)
+        waiting.extend(rest)
         while waiting:
             entry = waiting.popleft()
             extra = entry.extra

@@ -4,7 +4,6 @@
 import random
 from collections.abc import Callable, Collection, Iterator
 from itertools import takewhile
-from operator import attrgetter
 from typing import NamedTuple
 
 from taffrail import _errors
@@ -22,9 +21,8 @@ from taffrail.v1 import log_service_pb2 as log
 
 BATCH_HEADER_BYTES = 94
 _SILENT_SECONDS = 3  # without a response while batches wait, after which an outage begins
-_SERIAL = attrgetter("serial")
-_ORIGIN = attrgetter("origin")
 _SPREAD_SECONDS = 1  # between the records of a batch, and between batches that can fail together
+_NO_TAIL: tuple[Batch, list[Entry]] = Batch("", -1, 0, 0, sealed=True), []
 _NEEDS_NEW_EPOCH = ("UNKNOWN_PRODUCER", "OUT_OF_ORDER_SEQUENCE", "PRODUCER_FENCED")
 
 
@@ -106,31 +104,35 @@ class Outbox:
     def add(self, topic: Topic, entries: list[Entry], since: float, now: float) -> None:
         """Adds single records that arrived between two times."""
         limit, count = min(self._settings.batch_bytes, topic.max_bytes), topic.partition_count
-        hashes = self._hashes.of([entry.key or b"" for entry in entries])
-        tails: dict[int | None, Batch] = {}
+        keys = [entry.key for entry in entries if entry.key is not None and entry.partition is None]
+        hashes = iter(self._hashes.of(keys))
+        tails: dict[int | None, tuple[Batch, list[Entry]]] = {}
         added: dict[Batch, list[Entry]] = {}
         total = 0
-        for entry, hashed in zip(entries, hashes, strict=True):
+        for entry in entries:
             partition, size = entry.partition, entry.size
             if partition is None and entry.key is not None:
+                hashed = next(hashes)
                 partition = (hashed & 0x7FFFFFFF) % count
-            batch = tails.get(partition)
-            if batch is None or batch.sealed or batch.size + size > limit:
-                batch = tails[partition] = self._tail(topic, partition, limit - size, since)
+            batch, own = tails.get(partition, _NO_TAIL)
+            if batch.sealed or batch.size + size > limit:
+                batch = self._tail(topic, partition, limit - size, since)
                 batch.youngest = now
-                added.setdefault(batch, [])
+                own = added.setdefault(batch, [])
+                tails[partition] = batch, own
             if entry.extra is not None:
                 batch.listen(batch.count, entry.extra)
+            if entry.serial < batch.serial:
+                batch.serial = entry.serial
+            batch.origins.append(entry.origin)
             entry.index = batch.count
             entry.batch = batch
-            added[batch].append(entry)
+            own.append(entry)
             batch.count += 1
             batch.size += size
             total += size
         for batch, own in added.items():
             batch.content = batch.content or Content(own[0].time_ms, own[0].time_ms)
-            batch.serial = min(batch.serial, min(map(_SERIAL, own)))
-            batch.origins.extend(map(_ORIGIN, own))
             encode(own, batch.content)
         self.buffered += total
         self.buffered_records += len(entries)

@@ -93,8 +93,10 @@ class Producer:
             extra = Extra(on_delivery, spans) if spans or on_delivery is not None else None
             entry = Entry.of(name, record, partition, extra)
         attempt = _attempts.latest.get()
-        is_handler = attempt and attempt.is_running
-        entry.origin = attempt if is_handler else task or _attempts.thread.identity
+        if attempt is not None and attempt.is_running:
+            entry.origin = attempt
+        else:
+            entry.origin = _attempts.thread.identity if task is None else task
         topic = sender.topics.get(name)
         sender.spent = entry.serial = spent = sender.spent + entry.size
         if (

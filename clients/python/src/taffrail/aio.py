@@ -130,8 +130,11 @@ class Client:
             headers = with_due_time(headers, deliver_at)
         delivery = Delivery()
         producer = delivery._producer = self._producer
+        loop, task = _attempts.thread.latest_task  # `runner`, without the cost of a call
+        own = _attempts.current_task(loop) if loop is not None else None
+        runner = task if own is not None and own is task() else _attempts.runner()
         entry = producer.offer(
-            topic, value, key, headers, partition, timestamp_ms, on_delivery, _attempts.task()
+            topic, value, key, headers, partition, timestamp_ms, on_delivery, runner
         )
         delivery._entry = entry
         if entry.extra is not None and entry.extra.gate:
