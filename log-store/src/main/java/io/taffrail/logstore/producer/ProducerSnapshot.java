@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /**
  * Contents of the file {@code <offset>.producers}: the producer state after all entries below that
@@ -39,6 +40,8 @@ import java.util.Map;
 public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     public static final String SUFFIX = ".producers";
 
+    private static final Pattern NAME = Pattern.compile("\\d{20}" + Pattern.quote(SUFFIX));
+
     static final int MAGIC = 0x53504654;
     static final int VERSION = 1;
     static final int VERSION_WITH_TRANSACTIONS = 2;
@@ -58,7 +61,7 @@ public record ProducerSnapshot(FileSystem files, Path path, long offset) {
         List<ProducerSnapshot> snapshots = new ArrayList<>();
         for (Path file : names) {
             String name = file.getFileName().toString();
-            if (name.endsWith(SUFFIX) && name.matches("\\d{20}\\" + SUFFIX)) {
+            if (name.endsWith(SUFFIX) && NAME.matcher(name).matches()) {
                 snapshots.add(
                         new ProducerSnapshot(files, file, Long.parseLong(name.substring(0, 20))));
             }
