@@ -96,10 +96,16 @@ record Entry(
                     new Record(
                             RecordBatchLayout.baseOffset(entry, 0) + cursor.offsetDelta(),
                             RecordBatchLayout.baseTimestampMs(entry, 0) + cursor.timestampDeltaMs(),
-                            cursor.hasKey() ? UTF_8.decode(cursor.key()).toString() : null,
-                            cursor.hasValue() ? UTF_8.decode(cursor.value()).toString() : null));
+                            cursor.hasKey() ? text(cursor.key()) : null,
+                            cursor.hasValue() ? text(cursor.value()) : null));
         }
         return List.copyOf(records);
+    }
+
+    private static String text(ByteBuffer encoded) {
+        byte[] bytes = new byte[encoded.remaining()];
+        encoded.get(bytes);
+        return new String(bytes, UTF_8);
     }
 
     private static ByteBuffer plainRecords(ByteBuffer entry) {

@@ -3,7 +3,6 @@ package io.taffrail.testsupport;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /**
  * Change to directory entries that is not durable yet. An entry was added, removed, or moved. A
@@ -32,14 +31,13 @@ record NameChange(long number, Node node, Optional<Entry> removed, Optional<Entr
     }
 
     List<DirectoryNode> directories() {
-        return entries().map(Entry::directory).distinct().toList();
+        DirectoryNode from = removed.or(() -> added).orElseThrow().directory();
+        DirectoryNode to = added.or(() -> removed).orElseThrow().directory();
+        return from == to ? List.of(from) : List.of(from, to);
     }
 
     boolean concerns(DirectoryNode directory, String name) {
-        return entries().anyMatch(entry -> entry.is(directory, name));
-    }
-
-    private Stream<Entry> entries() {
-        return Stream.of(removed, added).flatMap(Optional::stream);
+        return removed.filter(entry -> entry.is(directory, name)).isPresent()
+                || added.filter(entry -> entry.is(directory, name)).isPresent();
     }
 }

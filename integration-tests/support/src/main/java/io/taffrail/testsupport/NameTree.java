@@ -2,6 +2,7 @@
 package io.taffrail.testsupport;
 
 import io.taffrail.testsupport.NameChange.Entry;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileSystemException;
@@ -22,6 +23,7 @@ import java.util.function.BiFunction;
  */
 final class NameTree {
     private static final Path ROOT = Path.of("/");
+    private static final String DOT_NAME = File.separator + ".";
 
     private final DirectoryNode root = new DirectoryNode();
 
@@ -30,7 +32,25 @@ final class NameTree {
      * directory is.
      */
     static Path absolute(Path path) {
-        return ROOT.resolve(path).normalize();
+        Path absolute = ROOT.resolve(path);
+        return absolute.toString().contains(DOT_NAME) ? absolute.normalize() : absolute;
+    }
+
+    /**
+     * Returns the names on an absolute path. Splits its text, because iterating over a path creates
+     * and decodes a path for each name, which would take a tenth of a crash test's time.
+     */
+    private static List<String> names(Path path) {
+        String text = path.toString();
+        List<String> names = new ArrayList<>();
+        int start = text.indexOf(File.separatorChar) + 1;
+        while (start < text.length()) {
+            int separator = text.indexOf(File.separatorChar, start);
+            int end = separator < 0 ? text.length() : separator;
+            names.add(text.substring(start, end));
+            start = end + 1;
+        }
+        return names;
     }
 
     Optional<Node> find(Path path) {
@@ -43,11 +63,11 @@ final class NameTree {
 
     private Optional<Node> walk(Path path, BiFunction<DirectoryNode, String, Node> step) {
         Node node = root;
-        for (Path name : path) {
+        for (String name : names(path)) {
             if (!(node instanceof DirectoryNode directory)) {
                 return Optional.empty();
             }
-            node = step.apply(directory, name.toString());
+            node = step.apply(directory, name);
         }
         return Optional.ofNullable(node);
     }
@@ -84,8 +104,10 @@ final class NameTree {
             throw new FileSystemException(path.toString(), null, "Is the root directory");
         }
         DirectoryNode parent = root;
-        for (Path name : path.getParent()) {
-            Node node = parent.get(name.toString());
+        List<String> names = names(path);
+        String last = names.remove(names.size() - 1);
+        for (String name : names) {
+            Node node = parent.get(name);
             if (node == null) {
                 throw new NoSuchFileException(path.toString());
             }
@@ -94,7 +116,7 @@ final class NameTree {
             }
             parent = directory;
         }
-        return new Entry(parent, path.getFileName().toString());
+        return new Entry(parent, last);
     }
 
     /** Returns whether all names on the path survive every power cut. */

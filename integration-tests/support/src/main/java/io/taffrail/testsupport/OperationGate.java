@@ -14,7 +14,8 @@ import java.util.function.Supplier;
 
 /**
  * Checkpoint for all operations of the disk. Counts and records them, fails them if a test requests
- * it, and turns the power off where a test requests it. Used only under the disk's lock.
+ * it, and turns the power off where a test requests it. Used only under the disk's lock, except
+ * {@link #isOff}.
  */
 final class OperationGate {
     private static final int TRACE_LENGTH = 200;
@@ -22,7 +23,7 @@ final class OperationGate {
     private final Deque<Object> trace = new ArrayDeque<>(); // becomes text when it is read
     private final List<Failure> failures = new ArrayList<>();
     private long count;
-    private boolean off;
+    private volatile boolean off; // simulations read it before every event, without the lock
     private boolean stopPlanned;
     private long stopNumber;
     private StopMode stopMode = StopMode.BEFORE;

@@ -324,9 +324,7 @@ public final class SimulatedDisk implements FileSystem {
 
     /** Returns whether the power is off because a stop was reached. */
     public boolean isPowerOff() {
-        synchronized (lock) {
-            return gate.isOff();
-        }
+        return gate.isOff();
     }
 
     /** Returns the last operations, for messages of failing tests. */

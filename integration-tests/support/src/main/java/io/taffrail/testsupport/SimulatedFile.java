@@ -43,7 +43,7 @@ final class SimulatedFile implements LogFile {
             Extent extent = disk.gate.begin(Kind.WRITE, path, path, position, bytes.length);
             int wanted = extent.of(bytes.length);
             int fitting = disk.space.fitting(node.size(), position, wanted);
-            writeNow(position, Arrays.copyOf(bytes, fitting));
+            writeNow(position, fitting == bytes.length ? bytes : Arrays.copyOf(bytes, fitting));
             skip(sources, fitting);
             disk.gate.end();
             if (fitting < wanted) {
