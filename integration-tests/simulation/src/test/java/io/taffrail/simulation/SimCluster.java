@@ -15,12 +15,10 @@ import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.simulation.raft.SimRaft;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BinaryOperator;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
@@ -411,14 +409,12 @@ public final class SimCluster {
      * controllers that know it are down.
      */
     public MetadataImage image() {
-        newest =
-                controllers.stream()
-                        .map(SimController::state)
-                        .flatMap(Optional::stream)
-                        .map(ControllerState::image)
-                        .reduce(
-                                newest,
-                                BinaryOperator.maxBy(Comparator.comparing(MetadataImage::version)));
+        for (SimController controller : controllers) {
+            MetadataImage applied = controller.state().map(ControllerState::image).orElse(newest);
+            if (applied.version().compareTo(newest.version()) > 0) {
+                newest = applied;
+            }
+        }
         return newest;
     }
 }

@@ -19,14 +19,14 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
@@ -40,15 +40,16 @@ final class SimInvariants {
     private static final int STORED_EVERY = 5; // checks; this one takes as long as all others
     private static final int LOGS_EVERY = 10; // steps
 
-    private record EpochKey(TopicId topicId, int partition, int leaderEpoch) {
-        static EpochKey of(PartitionEntry entry) {
-            return new EpochKey(entry.topicId(), entry.partition(), entry.leaderEpoch());
-        }
+    private record PartitionKey(TopicId topicId, int partition) {}
 
-        boolean isOf(TopicId topic, int number) {
-            return topicId.equals(topic) && partition == number;
-        }
-    }
+    /**
+     * Partition in the present image, with what its check needs after every step.
+     *
+     * @param leaderships by leader epoch; later ones appear in it too
+     * @param mayLead members of the ISR and the ELR
+     */
+    private record Watched(
+            PartitionEntry entry, Map<Integer, Leadership> leaderships, List<Integer> mayLead) {}
 
     /** Replica on a disk that was set back. */
     private record OldCopy(TopicId topicId, int partition, int brokerId) {
@@ -83,10 +84,11 @@ final class SimInvariants {
     }
 
     private final SimWorld world;
-    private final Map<EpochKey, Leadership> leaderships = new HashMap<>();
+    private final Map<PartitionKey, NavigableMap<Integer, Leadership>> leaderships =
+            new HashMap<>();
     private final Set<OldCopy> oldCopies = new HashSet<>();
     private final StoredDataInvariants stored = new StoredDataInvariants(this::violated);
-    private final List<PartitionEntry> inUse = new ArrayList<>();
+    private final List<Watched> inUse = new ArrayList<>();
     private MetadataImage listed = MetadataImage.EMPTY;
     private int looks;
     private int logLooks;
@@ -114,7 +116,7 @@ final class SimInvariants {
             @Override
             public LeaderState leader(LeadershipStart start) {
                 LeaderState state = rules.leader(start);
-                begun(EpochKey.of(start.partition()), new Leadership(broker, state));
+                begun(start.partition(), new Leadership(broker, state));
                 return state;
             }
 
@@ -125,37 +127,43 @@ final class SimInvariants {
         };
     }
 
-    private void begun(EpochKey key, Leadership leadership) {
-        Leadership before = leaderships.put(key, leadership);
+    /** Returns all leaderships that a partition has had, by leader epoch. */
+    private NavigableMap<Integer, Leadership> leadershipsOf(TopicId topicId, int partition) {
+        return leaderships.computeIfAbsent(
+                new PartitionKey(topicId, partition), any -> new TreeMap<>());
+    }
+
+    private NavigableMap<Integer, Leadership> leadershipsOf(PartitionEntry entry) {
+        return leadershipsOf(entry.topicId(), entry.partition());
+    }
+
+    private void begun(PartitionEntry entry, Leadership leadership) {
+        Leadership before = leadershipsOf(entry).put(entry.leaderEpoch(), leadership);
         if (before != null
                 && (before.broker != leadership.broker || before.life != leadership.life)) {
-            violated("I1, P1: %s led in %s, and so does %s".formatted(before, key, leadership));
+            violated("I1, P1: %s led in %s, and so does %s".formatted(before, entry, leadership));
         }
     }
 
     /** Returns the exclusive end of what any leader has ever committed. */
     long committedEnd(TopicId topicId, int partition) {
         long end = 0;
-        for (Map.Entry<EpochKey, Leadership> each : leaderships.entrySet()) {
-            if (each.getKey().isOf(topicId, partition)) {
-                end = Math.max(end, each.getValue().state.highWatermark());
-            }
+        for (Leadership each : leadershipsOf(topicId, partition).values()) {
+            end = Math.max(end, each.state.highWatermark());
         }
         return end;
     }
 
     /** Returns the log of the leader in this entry, once that leader has taken its role. */
     Optional<PartitionLog> leadersLog(PartitionEntry entry) {
-        return Optional.ofNullable(leaderships.get(EpochKey.of(entry)))
+        return Optional.ofNullable(leadershipsOf(entry).get(entry.leaderEpoch()))
                 .filter(Leadership::isAlive)
                 .flatMap(leadership -> leadership.broker.log(entry));
     }
 
     /** Returns whether the newest leader has that replica in its ISR. */
     boolean isInSync(PartitionEntry entry, int brokerId) {
-        return leaderships.entrySet().stream()
-                .filter(each -> each.getKey().isOf(entry.topicId(), entry.partition()))
-                .max(Comparator.comparingInt(each -> each.getKey().leaderEpoch()))
+        return Optional.ofNullable(leadershipsOf(entry).lastEntry())
                 .filter(each -> each.getValue().state.partition().isr().contains(brokerId))
                 .isPresent();
     }
@@ -168,10 +176,10 @@ final class SimInvariants {
     /** Checks all partitions, as the controllers know them now. */
     void check(MetadataImage image, List<SimBroker> brokers) {
         if (!violated) {
-            List<PartitionEntry> partitions = inUse(image);
-            partitions.forEach(entry -> check(entry, brokers));
+            List<Watched> partitions = inUse(image);
+            partitions.forEach(each -> check(each, brokers));
             if (looks++ % STORED_EVERY == 0) {
-                partitions.forEach(entry -> stored.check(entry, brokers));
+                partitions.forEach(each -> stored.check(each.entry, brokers));
             }
         }
     }
@@ -181,7 +189,8 @@ final class SimInvariants {
         if (violated || logLooks++ % LOGS_EVERY != 0) {
             return;
         }
-        for (PartitionEntry entry : inUse(image)) {
+        for (Watched each : inUse(image)) {
+            PartitionEntry entry = each.entry;
             for (SimBroker broker : brokers) {
                 try {
                     broker.log(entry).ifPresent(PartitionLog::checkInvariants);
@@ -193,21 +202,30 @@ final class SimInvariants {
     }
 
     /** Returns all partitions except the 31 of {@code __groups} that stay empty. */
-    private List<PartitionEntry> inUse(MetadataImage image) {
+    private List<Watched> inUse(MetadataImage image) {
         if (!image.version().equals(listed.version())) {
             listed = image;
             inUse.clear();
-            image.forEachPartition(inUse::add);
-            inUse.removeIf(
-                    entry ->
-                            image.topic(entry.topicId()).orElseThrow().topic().internal()
-                                    && entry.partition() != SimGroup.PARTITION);
+            image.forEachPartition(
+                    entry -> {
+                        if (entry.partition() == SimGroup.PARTITION
+                                || !image.topic(entry.topicId()).orElseThrow().topic().internal()) {
+                            inUse.add(watched(entry));
+                        }
+                    });
         }
         return inUse;
     }
 
-    private void check(PartitionEntry entry, List<SimBroker> brokers) {
-        Leadership leadership = leaderships.get(EpochKey.of(entry));
+    private Watched watched(PartitionEntry entry) {
+        List<Integer> mayLead = new ArrayList<>(entry.isr());
+        mayLead.addAll(entry.elr());
+        return new Watched(entry, leadershipsOf(entry), mayLead);
+    }
+
+    private void check(Watched partition, List<SimBroker> brokers) {
+        PartitionEntry entry = partition.entry;
+        Leadership leadership = partition.leaderships.get(entry.leaderEpoch());
         if (leadership == null || !leadership.isAlive()) {
             return;
         }
@@ -218,12 +236,10 @@ final class SimInvariants {
             violated("I3: the high watermark fell from %d to %d".formatted(before, now));
         }
         checkMinimum(leadership, now > before);
-        Set<Integer> mayLead = new LinkedHashSet<>(entry.isr());
-        mayLead.addAll(entry.elr());
         // A leader on an old copy knows a lower high watermark than the leaders before it.
         long everCommitted =
                 oldCopies.isEmpty() ? 0 : committedEnd(entry.topicId(), entry.partition());
-        for (int id : mayLead) {
+        for (int id : partition.mayLead) {
             Optional<PartitionLog> held = logOf(entry, brokers.get(id));
             if (held.isEmpty()) {
                 continue;

@@ -47,8 +47,10 @@ public final class SimWorld {
 
     /** Adds a line to the trace of this run. */
     public void note(String what) {
+        // String.formatted would take 2 % of a simulation's time.
         Duration now = Duration.ofNanos(scheduler.nanoTime());
-        trace.add("%d.%06d %s".formatted(now.toSeconds(), now.toNanosPart() / 1000, what));
+        String micros = Integer.toString(now.toNanosPart() / 1000);
+        trace.add(now.toSeconds() + "." + "0".repeat(6 - micros.length()) + micros + " " + what);
     }
 
     /** Returns the trace so far, a line for each event. */

@@ -46,6 +46,7 @@ final class TierInvariants implements SimBucket.Listener {
     private final Set<String> everNeeded = new HashSet<>();
     private final Map<Key, Integer> shortLeaders = new HashMap<>(); // leader epochs
     private MetadataImage image = MetadataImage.EMPTY; // after the last decision
+    private List<PartitionEntry> partitions = List.of(); // tiered ones of that image
     private long decidedIndex;
     private boolean violated;
 
@@ -75,11 +76,17 @@ final class TierInvariants implements SimBucket.Listener {
 
     /** Returns the partitions of all tiered topics. */
     List<PartitionEntry> partitions() {
-        return image.tiers().topics().keySet().stream()
-                .map(id -> image.topic(id).orElseThrow())
-                .sorted(Comparator.comparing(topic -> topic.topic().name()))
-                .flatMap(topic -> topic.partitions().stream())
-                .toList();
+        return partitions;
+    }
+
+    private void moveTo(MetadataImage next) {
+        image = next;
+        partitions =
+                next.tiers().topics().keySet().stream()
+                        .map(id -> next.topic(id).orElseThrow())
+                        .sorted(Comparator.comparing(topic -> topic.topic().name()))
+                        .flatMap(topic -> topic.partitions().stream())
+                        .toList();
     }
 
     String nameOf(PartitionEntry entry) {
@@ -94,7 +101,7 @@ final class TierInvariants implements SimBucket.Listener {
 
     /** Called when another cluster begins. Its log starts may be older. */
     void onSuccession(MetadataImage first) {
-        image = first;
+        moveTo(first);
         decidedIndex = first.version().index();
     }
 
@@ -104,7 +111,7 @@ final class TierInvariants implements SimBucket.Listener {
             return;
         }
         decidedIndex = at.index();
-        image = state.after(decision, at).image();
+        moveTo(state.after(decision, at).image());
         boolean restores =
                 command instanceof Command.ChangeTiers tiers
                         && tiers.request() instanceof TierRequest.Restore;
