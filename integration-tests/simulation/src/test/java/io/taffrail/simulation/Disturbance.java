@@ -16,8 +16,16 @@ interface Disturbance {
      */
     Map<SimFault, Integer> run(SimCluster cluster, BooleanSupplier enough);
 
+    /** Random faults for a time. Equal ones give the same run for a seed. */
+    record RandomFaults(Set<SimFault> faults, Duration time) implements Disturbance {
+        @Override
+        public Map<SimFault, Integer> run(SimCluster cluster, BooleanSupplier enough) {
+            return cluster.disturb(faults, time, enough).done();
+        }
+    }
+
     static Disturbance random(Set<SimFault> faults, Duration time) {
-        return (cluster, enough) -> cluster.disturb(faults, time, enough).done();
+        return new RandomFaults(faults, time);
     }
 
     static Disturbance scripted(Consumer<SimScript> steps) {

@@ -8,7 +8,8 @@ import io.taffrail.broker.group.GroupBug;
 import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.List;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +27,24 @@ final class GroupSimulationTest {
     private static final Set<SimFault> ALL = SimFault.ofGroupsAnd(SimFault.all());
     private static final int SEEDS = 50;
 
+    /** Results of the runs that have passed. Several tests and bugs ask for the same run. */
+    private static final Map<CorrectRun, Set<SimFault>> PASSED = new HashMap<>();
+
+    /** Run without a planted bug. */
+    private record CorrectRun(long seed, SimOptions options, Disturbance disturbance) {
+        /** Requires that it passes. Returns the faults that took place. */
+        Set<SimFault> holds() {
+            return PASSED.computeIfAbsent(this, CorrectRun::runAndCheck);
+        }
+
+        private Set<SimFault> runAndCheck() {
+            SimRun run =
+                    SimRun.of(new SimCluster(seed, options.withGroup(GroupBug.NONE)), disturbance);
+            assertThat(run.wrong()).describedAs(run::report).isEmpty();
+            return run.done().keySet();
+        }
+    }
+
     private static SimRun run(long seed, SimOptions options, GroupBug bug, Set<SimFault> faults) {
         return SimRun.of(seed, options.withGroup(bug), PlantedBug.NONE, faults, FAULTS_LAST);
     }
@@ -33,13 +52,8 @@ final class GroupSimulationTest {
     /** Runs a seed with the faults of groups, and with all. Returns those that took place. */
     private static Set<SimFault> holds(long seed) {
         Set<SimFault> done = EnumSet.noneOf(SimFault.class);
-        for (SimRun run :
-                List.of(
-                        run(seed, SimOptions.USUAL, GroupBug.NONE, OF_GROUPS),
-                        run(seed, SimOptions.ROOMY, GroupBug.NONE, ALL))) {
-            assertThat(run.wrong()).describedAs(run::report).isEmpty();
-            done.addAll(run.done().keySet());
-        }
+        done.addAll(new CorrectRun(seed, SimOptions.USUAL, random(OF_GROUPS)).holds());
+        done.addAll(new CorrectRun(seed, SimOptions.ROOMY, random(ALL)).holds());
         return done;
     }
 
@@ -93,9 +107,8 @@ final class GroupSimulationTest {
                 SeedSearch.require(
                         bug,
                         SeedSearch.CLUSTER_SEEDS,
-                        seed -> runNarrow(seed, bug, bug).found(finding(bug)));
-        SimRun without = runNarrow(found, GroupBug.NONE, bug);
-        assertThat(without.wrong()).describedAs(without::report).isEmpty();
+                        seed -> runNarrow(seed, bug).found(finding(bug)));
+        new CorrectRun(found, SimOptions.USUAL, narrow(bug)).holds();
     }
 
     @Tag("soak")
@@ -111,8 +124,8 @@ final class GroupSimulationTest {
         assertThat(without.wrong()).describedAs(without::report).isEmpty();
     }
 
-    static SimRun runNarrow(long seed, GroupBug bug, GroupBug lookedFor) {
-        return SimRun.of(new SimCluster(seed, SimOptions.USUAL.withGroup(bug)), narrow(lookedFor));
+    private static SimRun runNarrow(long seed, GroupBug bug) {
+        return SimRun.of(new SimCluster(seed, SimOptions.USUAL.withGroup(bug)), narrow(bug));
     }
 
     /** Returns faults with which most runs find the bug. */
@@ -126,7 +139,7 @@ final class GroupSimulationTest {
                     random(SimFault.MEMBER_JOINS, SimFault.JITTER, SimFault.GROUP_RESET);
             case NEW_PROCESS_KEEPS_GRANTS, LISTS_NOT_COMPARED ->
                     random(SimFault.MEMBER_JOINS, SimFault.MEMBER_KILLED);
-            default -> Disturbance.random(faults(bug), FAULTS_LAST);
+            default -> random(faults(bug));
         };
     }
 
@@ -143,7 +156,11 @@ final class GroupSimulationTest {
     }
 
     private static Disturbance random(SimFault... faults) {
-        return Disturbance.random(Set.of(faults), FAULTS_LAST);
+        return random(Set.of(faults));
+    }
+
+    private static Disturbance random(Set<SimFault> faults) {
+        return Disturbance.random(faults, FAULTS_LAST);
     }
 
     /**
