@@ -73,6 +73,8 @@ released_sources() {
     rm -rf "$home" "$home.$$"
     mkdir -p "$home.$$"
     git archive "$commit" | tar -xm -C "$home.$$" || { rm -rf "$home.$$" && return 1; }
+    # Version 1.0.0 runs Error Prone in every build. That takes long, and changes no class.
+    [[ ! -e $home.$$/pom.xml ]] || sed -i.released 's/-XepDisableWarningsInGeneratedCode/-XepDisableAllChecks/' "$home.$$/pom.xml"
     mv "$home.$$" "$home"
   fi
   echo "$home"
