@@ -111,8 +111,9 @@
     <test.jvm.args></test.jvm.args>
     <!-- Tests that live for seconds end before the second compiler's work would pay: up to 30 % of their time. -->
     <test.jvm.compilers>-XX:TieredStopAtLevel=1</test.jvm.compilers>
+    <test.jvm.young>128m</test.jvm.young>
     <!-- Fewer page faults and collections, nothing compiled twice, and no verification of classes: a quarter less CPU time. Only Linux knows huge pages. -->
-    <test.jvm.thrift>-XX:+UseSerialGC -Xmn128m -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m -XX:-UseCodeCacheFlushing -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.thrift>
+    <test.jvm.thrift>-XX:+UseSerialGC -Xmn${test.jvm.young} -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=256m -XX:-UseCodeCacheFlushing -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote</test.jvm.thrift>
     <!-- Test JVMs of a module. Each costs its own warm-up, so only modules that others wait for, or whose tests wait, have more. -->
     <test.forks>1</test.forks>
     <!-- Chooses the slices of long tests and the seeds of all properties (BuildSlice). -->
@@ -765,6 +766,7 @@
       <properties>
         <!-- With its usual inlining, the second compiler takes as much processor time as the simulations. -->
         <test.jvm.compilers>-XX:MaxInlineLevel=5 -XX:FreqInlineSize=50 -XX:InlineSmallCode=500</test.jvm.compilers>
+        <test.jvm.young>512m</test.jvm.young>
         <distribution.phase>none</distribution.phase>
       </properties>
     </profile>
