@@ -17,6 +17,8 @@ import io.taffrail.node.StubTransactions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -94,9 +96,11 @@ class ReleasedBuildIT {
     @Test
     void hasTheListedExitCodes() throws Exception {
         SortedSet<String> codes = new TreeSet<>();
+        ReleasedClasses program = ReleasedClasses.of(released);
         for (String line : ReleasedNames.EXIT_CODES.read(release)) {
-            int code = released.run(node.api(), Offer.arguments(line)).exitCode();
-            codes.add(Offer.withExitCode(line, code));
+            List<String> arguments = new ArrayList<>(List.of("--bootstrap", node.api().toString()));
+            arguments.addAll(List.of(Offer.arguments(line)));
+            codes.add(Offer.withExitCode(line, program.run(arguments).exitCode()));
         }
         compare(ReleasedNames.EXIT_CODES, codes);
     }
