@@ -204,6 +204,18 @@ final class TierBackupTest {
     }
 
     @Test
+    void aSweepThatCannotReadABackupKeepsItAndSaysSo() throws IOException {
+        expireAll();
+        bucket.refuseReads(key -> key.endsWith(".data"));
+
+        putBack(data);
+        cluster.runFor(Duration.ofMinutes(2));
+
+        assertThat(keys(".data")).isEqualTo(data);
+        assertThat(findings()).containsExactly("tier_store_failing");
+    }
+
+    @Test
     void objectsOfAFormerTierStayWithAManifestOfThePresentOne() throws IOException {
         deleteTopic();
         putBack(backup.keys());

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -103,6 +104,35 @@ class ManualExamplesIT {
                 output = run(block, place);
             }
         }
+    }
+
+    /** The page's own topic has one partition, which cannot show a member that leaves too early. */
+    @Test
+    void theMemberWithStubsReadsALongPartitionBesideShortOnes() throws IOException {
+        String fill =
+                """
+                import grpc
+                from taffrail.v1 import log_service_pb2 as api, log_service_pb2_grpc as rpc
+                channel = grpc.insecure_channel("%s")
+                record = api.NewRecord(key=b"k", value=b"x" * 1000)
+                for partition, count in [(0, 1), (1, 1)] + [(2, 500)] * 6:
+                    request = api.AppendRequest(topic="uneven", partition=partition, records=[record] * count)
+                    _ = rpc.LogServiceStub(channel).Append(request)
+
+                """;
+        String member =
+                blocks("docs/stubs.md").stream()
+                        .map(Block::code)
+                        .filter(code -> code.contains("groups.Consume("))
+                        .findFirst()
+                        .orElseThrow()
+                        .replace("refunds", "uneven")
+                        .replace("refund-totals", "uneven-totals");
+        runCommands("taffrail topic create uneven --partitions 3");
+
+        String printed = python().run(fill.formatted(node.api()) + member);
+
+        assertThat(printed.lines().count()).isEqualTo(3002);
     }
 
     private String run(Block block, String place) throws IOException {
