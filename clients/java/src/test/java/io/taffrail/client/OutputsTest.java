@@ -83,6 +83,10 @@ class OutputsTest {
                             Thread.currentThread().interrupt();
                             return output.get();
                         }),
+                named("thenAccept", output -> output.thenAccept(stored -> {}).isDone()),
+                named(
+                        "stages for success only",
+                        output -> output.thenApplyAsync(stored -> 1).thenRun(() -> {}).isDone()),
                 named("orTimeout", output -> output.orTimeout(1, HOURS).isDone()),
                 named(
                         "completeOnTimeout",
@@ -106,6 +110,7 @@ class OutputsTest {
                 named("get with a timeout", output -> output.get(1, MILLISECONDS)),
                 named("get", CompletableFuture::get),
                 named("join", CompletableFuture::join),
+                named("join of a stage", output -> output.thenRun(() -> {}).join()),
                 named("await", TaffrailClient::await));
     }
 
@@ -116,6 +121,27 @@ class OutputsTest {
         refuseNextBatch();
         producer.flush();
         var unused = catchThrowable(() -> question.ask(output));
+
+        consumer.commit();
+        assertThat(cluster.groups().committed("in", 0)).isOne();
+    }
+
+    static Stream<Named<Question>> handlers() {
+        return Stream.of(
+                named("whenComplete", output -> output.whenComplete((stored, why) -> {}).isDone()),
+                named(
+                        "exceptionally after a stage",
+                        output -> output.thenRun(() -> {}).exceptionally(why -> null).isDone()),
+                named(
+                        "allOf over a stage",
+                        output -> CompletableFuture.allOf(output.thenRun(() -> {})).isDone()));
+    }
+
+    @ParameterizedTest
+    @MethodSource("handlers")
+    void aFailureThatAStageGetsStopsNothing(Question question) throws Exception {
+        var unused = question.ask(forward());
+        refuseNextBatch();
 
         consumer.commit();
         assertThat(cluster.groups().committed("in", 0)).isOne();
