@@ -56,7 +56,7 @@ func (c *Consumer) Poll(ctx context.Context, options BatchOptions) (records []Re
 		c.markDone(slices.Collect(maps.Values(in.loans))...)
 		in.settleAll()
 	})
-	c.subscription.outputs.beginTurn(goroutineID(), true)
+	c.subscription.outputs.beginTurn(goroutineID())
 	loans, err := c.collect(ctx, options, true)
 	if err == nil {
 		records, err = give(loans...)
@@ -120,7 +120,7 @@ func (c *Consumer) ProcessBatches(ctx context.Context, options BatchOptions, han
 		if err != nil {
 			return err
 		}
-		outputs.beginTurn(goroutine, false)
+		outputs.beginTurn(goroutine)
 		defer outputs.endTurn()
 		defer c.subscription.locked((*inbox).settleAll)
 		return (&list{c, f, underPolicy(f, whole), loans}).process(ctx)

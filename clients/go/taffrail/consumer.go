@@ -198,7 +198,7 @@ func (c *Consumer) inTurns(ctx context.Context, wanted form, listSize int, prepa
 			return l != nil, time.Hour
 		})
 		if err == nil {
-			outputs.beginTurn(goroutine, false)
+			outputs.beginTurn(goroutine)
 			began := time.Now()
 			err = process(l, earlier)
 			fitting = int(min(l.done.Load()*int64(listTime)/int64(max(time.Since(began), 1)), math.MaxInt32))

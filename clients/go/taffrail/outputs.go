@@ -18,8 +18,8 @@ import (
 // A failure counts as seen if a callback gets it. One that Flush returns counts only if no input was
 // finished since the record was sent, because that input would be lost. The sender of a record is
 // unknown, so each handler that runs at the time of the failure must get it from a Flush of its own:
-// on its goroutine, or with its context. Poll has no context for its helpers, so there any Flush
-// counts that does not belong to another loop.
+// on its goroutine, or with its context. Poll has no context for its helpers, so there only a Flush
+// on its own goroutine counts.
 type outputs struct {
 	producer *producer
 	marked   atomic.Uint64 // serial of the last record before the latest finished input
@@ -27,8 +27,6 @@ type outputs struct {
 	calls    map[*handlerCall]bool
 
 	goroutine string // of a serial loop during its turn, or of the latest Poll
-	polls     bool
-	untold    *batch // since the latest Poll, only the Flush of a helper has returned its failure
 }
 
 // A handlerCall is a running handler of a loop that may have several. It is a key in its context.
@@ -48,15 +46,6 @@ func (f flusher) isCall(call *handlerCall) bool {
 }
 
 func (f flusher) isLoop(o *outputs) bool { return f.goroutine == o.goroutine || f.ctx.Value(o) != nil }
-
-func (f flusher) belongsTo(o *outputs) bool {
-	for call := range o.calls {
-		if f.isCall(call) {
-			return true
-		}
-	}
-	return f.isLoop(o)
-}
 
 func (p *producer) newOutputs() *outputs {
 	return &outputs{producer: p, calls: map[*handlerCall]bool{}}
@@ -91,13 +80,13 @@ func (o *outputs) forHandler(ctx context.Context) context.Context {
 }
 
 // beginTurn notes that a goroutine works on inputs, until endTurn or the next turn.
-func (o *outputs) beginTurn(goroutine string, polls bool) {
+func (o *outputs) beginTurn(goroutine string) {
 	o.producer.mu.Lock()
 	defer o.producer.mu.Unlock()
-	o.goroutine, o.polls, o.untold = goroutine, polls, nil
+	o.goroutine = goroutine
 }
 
-func (o *outputs) endTurn() { o.beginTurn("", false) }
+func (o *outputs) endTurn() { o.beginTurn("") }
 
 // watch notes failures until the returned function is called.
 func (o *outputs) watch() (stop func()) {
@@ -140,21 +129,14 @@ func (o *outputs) onUnseen(b *batch) {
 }
 
 // onFlushed returns the failure that the caller of Flush now counts as having seen, or nil.
-func (o *outputs) onFlushed(f flusher, isInLoop bool) *Error {
+func (o *outputs) onFlushed(f flusher) *Error {
 	var seen *batch
 	for call := range o.calls {
 		if call.unseen != nil && f.isCall(call) {
 			seen, call.unseen = call.unseen, nil
 		}
 	}
-	isOwn, isHelper := o.goroutine == "" || f.isLoop(o), o.polls && !isInLoop
-	if isOwn {
-		seen, o.untold = cmp.Or(seen, o.untold), nil
-	}
-	if o.unseen != nil && !o.isLost() && (isOwn || isHelper) {
-		if isHelper {
-			o.untold = o.unseen
-		}
+	if o.unseen != nil && !o.isLost() && (o.goroutine == "" || f.isLoop(o)) {
 		seen, o.unseen = cmp.Or(seen, o.unseen), nil
 	}
 	if seen == nil {

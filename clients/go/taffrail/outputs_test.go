@@ -214,7 +214,7 @@ func TestTheFlushOfAnotherLoopShowsPollNothing(t *testing.T) {
 	expectLeftAt(t, client, topic, 0)
 }
 
-func TestAHelperOfPollMayFlushAndTheLoopStillGetsTheFailure(t *testing.T) {
+func TestOnlyAFlushOnTheGoroutineOfPollCounts(t *testing.T) {
 	ctx, client, topic, out := withOutput(t)
 	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
 	for _, loopFlushes := range []bool{true, false} {
@@ -223,11 +223,13 @@ func TestAHelperOfPollMayFlushAndTheLoopStillGetsTheFailure(t *testing.T) {
 		expectEqual(t, onAnotherGoroutine(ctx, client.Flush) != nil, true)
 		if loopFlushes {
 			expectEqual(t, client.Flush(ctx) != nil, true)
+			must(0, consumer.Commit(ctx))
+		} else {
+			expectLoss(t, consumer.Commit(ctx), out)
 		}
-		must(0, consumer.Commit(ctx))
 	}
 	must(0, consumer.Close(ctx))
-	expectLeftAt(t, client, topic, 2)
+	expectLeftAt(t, client, topic, 1)
 	expectError(t, client.Close(ctx), nil)
 }
 

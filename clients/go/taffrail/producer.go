@@ -106,15 +106,12 @@ func (p *producer) takeUnobserved() error { return p.takeFailure(context.Backgro
 func (p *producer) takeFailure(ctx context.Context) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	caller, isInLoop := flusher{ctx: ctx}, false
+	caller := flusher{ctx: ctx}
 	if len(p.outputs) > 0 {
 		caller.goroutine = goroutineID()
 	}
 	for each := range p.outputs {
-		isInLoop = isInLoop || caller.belongsTo(each)
-	}
-	for each := range p.outputs {
-		p.unobserved = cmp.Or(p.unobserved, each.onFlushed(caller, isInLoop))
+		p.unobserved = cmp.Or(p.unobserved, each.onFlushed(caller))
 	}
 	err := p.unobserved
 	if p.unobserved = nil; err != nil {
