@@ -404,6 +404,21 @@ class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
         await self.forward(send)
         self.assert_leaves_at(3)
 
+    async def test_a_task_that_lives_on_after_its_flush_shows_a_loop_nothing(self):
+        async def flush_and_stay(flushed):
+            await self.flush_fails()
+            flushed.set()
+            await asyncio.Event().wait()
+
+        async def send(_):
+            await self.client.send(self.out, "no key")
+            flushers.append(asyncio.create_task(flush_and_stay(flushed := asyncio.Event())))
+            await flushed.wait()
+
+        flushers = []
+        await self.forward(send)
+        self.assert_leaves_at(0)
+
     async def test_only_its_own_flush_shows_a_worker_the_failure_of_a_helper(self):
         async def work(flush_context):
             async def handle(_):

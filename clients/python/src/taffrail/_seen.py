@@ -24,8 +24,12 @@ ends with an error. A later `flush` does not mend that, because input 7 would no
 Handlers of `work`, and of `process` with a concurrency, have no such loop. Nothing tells for which
 of them a helper has sent d. So a handler takes the part of the loop only while no other one is in
 progress, and any other caller only while none is.
+
+An asyncio task that the loop has started flushes for the loop only if it then ends, as that of
+`wait_for` does. One that lives on, or is cancelled, has told the loop nothing.
 """
 
+import asyncio
 import contextlib
 import math
 import weakref
@@ -140,11 +144,12 @@ class Witness:
         self.marked = 0  # serial of the last record before the latest finished input
         self._failures = failures
         self._failed: set[Batch] = set()
-        self._shown: set[Batch] = set()  # those for which the loop's `flush` has raised
+        # Those for which the loop's `flush` has raised, and the helper task that must end for it.
+        self._shown: dict[Batch, asyncio.Task[object] | None] = {}
         self._next_review = 2 * _MAX_FOR_WITNESS
         self._runner: object = None  # thread or task of the loop, if it has only one
         self._turn = object()
-        self._handlers: set[object] = set()  # turns of those in progress, if there is no such loop
+        self._handlers: dict[object, object] = {}  # runners by turn, if there is no such loop
         failures.add_witness(self)
 
     def on_finished(self, serial: int) -> None:
@@ -168,10 +173,10 @@ class Witness:
         """Encloses a handler that runs outside of a loop, and the `on_finished` for its input."""
         _TURN.set(turn := object())
         try:
-            self._handlers.add(turn)
+            self._handlers[turn] = _attempts.runner()
             yield
         finally:
-            self._handlers.discard(turn)
+            self._handlers.pop(turn, None)
 
     def on_failed(self, batch: Batch) -> None:
         if self.loss or batch.serial == math.inf:
@@ -189,25 +194,35 @@ class Witness:
         self.review()  # an input that is finished already stays lost
         if self.loss:
             return []
-        missed = []
+        missed, helper = [], None
         if handlers or self._runner is not None:
             if not self._answers_for_helpers(handlers):
                 return []
             missed = self._flushed_by_others(batches)
-        self._shown.update(self._failed.intersection(batches), missed)
+            if _attempts.runner() not in (self._runner, *handlers.values()):
+                with contextlib.suppress(RuntimeError):  # this thread runs no event loop
+                    helper = asyncio.current_task()
+        for batch in self._failed.intersection(batches).union(missed):
+            if not self._is_shown(batch):
+                self._shown[batch] = helper
         return missed
 
-    def _answers_for_helpers(self, handlers: set[object]) -> bool:
+    def _is_shown(self, batch: Batch) -> bool:
+        helper = self._shown.get(batch)
+        return batch in self._shown and (not helper or (helper.done() and not helper.cancelled()))
+
+    def _answers_for_helpers(self, handlers: dict[object, object]) -> bool:
         """Returns whether the caller is the only handler in progress, or else the loop."""
         if handlers:
-            return handlers == {_TURN.get()}
+            return list(handlers) == [_TURN.get()]
         return self._runner == _attempts.runner() or _TURN.get() is self._turn
 
     def _flushed_by_others(self, known: list[Batch]) -> list[Batch]:
         return [
             batch
-            for batch in self._failed.difference(self._shown, known)
+            for batch in self._failed.difference(known)
             if batch.is_flushed
+            and not self._is_shown(batch)
             and not all(isinstance(each, Attempt) for each in self._failures.unaware_origins(batch))
         ]
 
@@ -220,11 +235,11 @@ class Witness:
                 if isinstance(each, Attempt):
                     is_open |= each.is_running or each.awaits_verdict or each.has_finished_input
                     is_lost |= each.has_finished_input
-                elif batch not in self._shown:
+                elif not self._is_shown(batch):
                     is_open = is_lost = True
             if not is_open:
                 self._failed.discard(batch)
-                self._shown.discard(batch)
+                self._shown.pop(batch, None)
             elif is_lost and batch.serial <= self.marked:
                 self._lose(batch)
 
