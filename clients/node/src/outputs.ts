@@ -56,9 +56,8 @@ export class UnhandledFailures {
 
   async #listen(): Promise<void> {
     const note = (thrown: unknown): void =>
-      this.#expected
-        .get(keyOf(thrown))
-        ?.splice(0)
+      withCauses(thrown)
+        .flatMap((reason) => this.#expected.get(keyOf(reason))?.splice(0) ?? [])
         .forEach((action) => action());
     const isFirst = process.listenerCount("unhandledRejection") === 0;
     const onRejection = (reason: unknown): void => {
@@ -83,8 +82,16 @@ export class UnhandledFailures {
 
 /** Returns one key for all reasons that are no errors, because Node replaces those before it throws them. */
 function keyOf(reason: unknown): string {
+  if (reason instanceof TaffrailError) return reason.details; // programs add to the message, and throw again
   const isOwn = reason instanceof Error && (reason as { code?: unknown }).code !== "ERR_UNHANDLED_REJECTION";
   return isOwn ? reason.message : "";
+}
+
+/** Returns an error and those that it wraps. */
+function withCauses(thrown: unknown): unknown[] {
+  const chain = new Set([thrown]);
+  for (const each of chain) if (each instanceof Error && each.cause instanceof Error) chain.add(each.cause);
+  return [...chain];
 }
 
 /** Does what Node does in this mode if there is no listener. */

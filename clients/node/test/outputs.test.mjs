@@ -54,6 +54,14 @@ for (const [event, suffix] of [
 for (const [name, body] of [
   ["a record that is refused at once", `void client.send("any", { value: Symbol() });`],
   [
+    "a record whose error is thrown again with another message",
+    `void client.send("no-such-topic", { value: "v" }).catch((e) => { e.message += "!"; throw e; });`,
+  ],
+  [
+    "a record whose error is thrown again as a cause",
+    `void client.send("no-such-topic", { value: "v" }).catch((cause) => { throw new Error("x", { cause }); });`,
+  ],
+  [
     "a record that fails during close",
     `void client.send("no-such-topic", { value: "v" }); void client.close();`,
   ],
