@@ -377,11 +377,16 @@ class KafkaListenIT {
         assertThat(join.put("session_timeout_ms", 6_000)).isNotNull();
         Member member = outside.after(done(wire.call(ApiKeys.JOIN_GROUP, 3, join)));
         done(wire.call(ApiKeys.SYNC_GROUP, 5, sync(member)));
+        createTopic("paused");
+        Member patient = Member.outside("paused-within-session");
+        patient = patient.after(done(wire.call(ApiKeys.JOIN_GROUP, 3, join(patient, "any"))));
+        done(wire.call(ApiKeys.SYNC_GROUP, 5, sync(patient)));
 
         node.signal("STOP");
         TimeUnit.SECONDS.sleep(7);
         node.signal("CONT");
 
+        commitAs(patient, "paused", 0, 0); // not refused while its lease is being renewed
         Deadline.await(
                 "the member is still known",
                 () -> error(wire.call(ApiKeys.HEARTBEAT, 4, member.sends())) == Errors.NONE);

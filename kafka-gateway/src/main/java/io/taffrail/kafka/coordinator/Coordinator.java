@@ -52,6 +52,7 @@ public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
     private static final int TICK_MS = 100;
     private static final int RETRY_MS = 250;
+    private static final int RENEWAL_PATIENCE_MS = 8_000;
 
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
@@ -369,9 +370,28 @@ public final class Coordinator {
             List<GroupPosition> positions) {
         Supplier<CompletableFuture<Committed>> step =
                 () -> store(caller, groupId, sender, generation, positions);
-        return generation < 0
-                ? run(step)
-                : ifHere(caller, groupId, verdict -> new Committed(verdict, List.of()), step);
+        if (generation < 0) {
+            return run(step);
+        }
+        Function<Verdict, Committed> refusal = verdict -> new Committed(verdict, List.of());
+        return run(() -> awaitRenewal(groupId, nowMs() + RENEWAL_PATIENCE_MS))
+                .thenCompose(done -> ifHere(caller, groupId, refusal, step));
+    }
+
+    /**
+     * Completes once a lapsed lease is renewed or lost, as after a pause of this process. At a
+     * refused commit, librdkafka drops its connection to the coordinator. Its queued commits can
+     * then do the same to each new connection, for minutes.
+     */
+    private CompletableFuture<Void> awaitRenewal(String groupId, long deadlineMs) {
+        HostedGroup group = groups.get(groupId);
+        if (stopped || group == null || !group.hasLapsed(nowMs()) || nowMs() >= deadlineMs) {
+            return completedFuture(null);
+        }
+        return completedFuture(groupId)
+                .thenComposeAsync(
+                        same -> awaitRenewal(same, deadlineMs),
+                        CompletableFuture.delayedExecutor(TICK_MS, TimeUnit.MILLISECONDS, thread));
     }
 
     private CompletableFuture<Committed> store(

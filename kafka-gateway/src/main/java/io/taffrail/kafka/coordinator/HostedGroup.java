@@ -42,6 +42,11 @@ final class HostedGroup {
         this.id = id;
     }
 
+    /** Returns whether a lease was granted, and may have ended since. */
+    boolean hasLapsed(long nowMs) {
+        return lease != 0 && nowMs >= leaseEndMs;
+    }
+
     /**
      * Returns the caller whose turn it is. Forgets principals without members, whose tokens expire,
      * unless there is no other.
