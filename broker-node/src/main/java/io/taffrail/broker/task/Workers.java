@@ -59,6 +59,7 @@ final class Workers {
     /** Returns whether workers ask for tasks, but all have their room taken by lost ones (Q3). */
     boolean allHang() {
         return !polling.isEmpty()
+                && workers.values().stream().allMatch(worker -> worker.held.isEmpty())
                 && polling.stream()
                         .allMatch(
                                 seat ->

@@ -28,6 +28,24 @@ class SharedWorkersTest {
     }
 
     @Test
+    void aWorkerBetweenTwoPollsDoesNotCountAsHung() {
+        Client hung = mail.join(1);
+        mail.append(0);
+        mail.append(0);
+        mail.pass(QueueDriver.TIMEOUT_MS + 200);
+        assertThat(hung.lost).hasSize(1);
+        assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("all workers");
+
+        Client fresh = mail.join(1);
+        assertThat(fresh.tasks).hasSize(1);
+        mail.clients.remove(fresh); // so it does not poll again
+        mail.append(0);
+        mail.pass(Workers.POLL_MS);
+
+        assertThat(mail.queue().figures().obstacle().orElse("")).doesNotContain("all workers");
+    }
+
+    @Test
     void aHungWorkerTellsANewCoordinatorWhatTakesItsRoom() {
         Client hung = mail.join(1);
         mail.append(0);
