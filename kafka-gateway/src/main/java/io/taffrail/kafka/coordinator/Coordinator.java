@@ -379,9 +379,8 @@ public final class Coordinator {
     }
 
     /**
-     * Completes once a lapsed lease is renewed or lost, as after a pause of this process. At a
-     * refused commit, librdkafka drops its connection to the coordinator. Its queued commits can
-     * then do the same to each new connection, for minutes.
+     * Completes once a lapsed lease is renewed or lost, as after a pause of this process. Clients
+     * retry a refused commit only briefly, and then give the error to the application.
      */
     private CompletableFuture<Void> awaitRenewal(String groupId, long deadlineMs) {
         HostedGroup group = groups.get(groupId);

@@ -18,6 +18,17 @@ final class KafkaErrors {
         return Errors.valueOf(verdict.name()).code();
     }
 
+    /**
+     * Returns the error of a refused commit. At COORDINATOR_NOT_AVAILABLE, librdkafka would drop
+     * its connection, and its queued commits can then fail each new one, for minutes. Heartbeats
+     * still get that error, so members look for another gateway.
+     */
+    static Errors ofCommit(Verdict verdict) {
+        return verdict == Verdict.COORDINATOR_NOT_AVAILABLE
+                ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                : Errors.valueOf(verdict.name());
+    }
+
     /** Returns the error of a write, a read or another request about a partition. */
     static Errors ofPartition(LogFailure failure) {
         return switch (failure.error()) {

@@ -98,7 +98,7 @@ final class OffsetCommitHandler {
 
     private static short code(Coordinator.Committed committed, int index) {
         if (committed.verdict() != Verdict.NONE) {
-            return KafkaErrors.code(committed.verdict());
+            return KafkaErrors.ofCommit(committed.verdict()).code();
         }
         return committed.results().get(index).getCode() == 0
                 ? 0

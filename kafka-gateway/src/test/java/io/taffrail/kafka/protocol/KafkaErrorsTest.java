@@ -3,6 +3,7 @@ package io.taffrail.kafka.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.kafka.group.Verdict;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.Operation;
@@ -14,6 +15,13 @@ class KafkaErrorsTest {
     private static Errors withoutPermission(Permission missing) {
         return KafkaErrors.ofGroup(
                 LogFailure.of(LogError.ACCESS_DENIED, "denied").with("permission", missing));
+    }
+
+    @Test
+    void aCommitThatMayPassLaterKeepsTheClientAtItsCoordinator() {
+        assertThat(KafkaErrors.ofCommit(Verdict.COORDINATOR_NOT_AVAILABLE))
+                .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(KafkaErrors.ofCommit(Verdict.NOT_COORDINATOR)).isEqualTo(Errors.NOT_COORDINATOR);
     }
 
     @Test
