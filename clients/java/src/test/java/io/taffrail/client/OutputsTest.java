@@ -148,6 +148,27 @@ class OutputsTest {
     }
 
     @Test
+    void aLongChainOfStagesHidesNoFailure() {
+        CompletableFuture<?> tail = forward();
+        for (int i = 0; i < 50_000; i++) {
+            tail = tail.thenRun(() -> {});
+        }
+        refuseNextBatch();
+
+        assertThatThrownBy(consumer::commit).hasMessageContaining("is not committed");
+    }
+
+    @Test
+    void aStageHidesNoFailureOfTheRecordThatItSends() {
+        var first = forward();
+        producer.flush();
+        var unused = first.thenCompose(stored -> producer.send(ProducerRecord.of("out", "w")));
+        refuseNextBatch();
+
+        assertThatThrownBy(consumer::commit).hasMessageContaining("is not committed");
+    }
+
+    @Test
     void aFlushHidesNoFailureOfAFinishedInput() {
         var unused = forward();
         var last = forward();

@@ -8,6 +8,7 @@ import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.Collection;

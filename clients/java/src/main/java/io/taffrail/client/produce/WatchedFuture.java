@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.produce;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -13,6 +17,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Future that notes whether the application has seen its failure, or has added a stage that will
@@ -22,27 +27,39 @@ import java.util.function.Function;
  * send(r).thenAccept(a)} has seen nothing, but {@code send(r).thenAccept(a).join()} has.
  */
 class WatchedFuture<T> extends CompletableFuture<T> {
-    private List<WatchedFuture<?>> stages; // null until the first, because most records have none
+    private List<WatchedFuture<?>> stages = List.of(); // most records have none
     private int blindStages;
     private boolean seen;
 
     /**
      * Returns whether this future, or one that follows from it, has shown or will show a failure.
      */
-    final synchronized boolean isSeen() {
-        return seen
-                || (stages != null
-                        && (stages.size() > blindStages
-                                || stages.stream().anyMatch(WatchedFuture::isSeen)));
+    final boolean isSeen() {
+        return anyFromHere(each -> each.seen || each.stages.size() > each.blindStages);
     }
 
     /**
      * Returns whether a thread or another future, such as that of {@code allOf}, waits for the
      * result. Call it before the completion, which removes them.
      */
-    final synchronized boolean isAwaited() {
-        return getNumberOfDependents() > blindStages
-                || (stages != null && stages.stream().anyMatch(WatchedFuture::isAwaited));
+    final boolean isAwaited() {
+        return anyFromHere(each -> each.getNumberOfDependents() > each.blindStages);
+    }
+
+    /** Tests each future under its own monitor. Does not recurse, because chains can be long. */
+    private boolean anyFromHere(Predicate<WatchedFuture<?>> test) {
+        Set<WatchedFuture<?>> found = new HashSet<>();
+        Deque<WatchedFuture<?>> open = new ArrayDeque<>(List.of(this));
+        while (!open.isEmpty()) {
+            WatchedFuture<?> next = open.remove();
+            synchronized (next) {
+                if (test.test(next)) {
+                    return true;
+                }
+                next.stages.stream().filter(found::add).forEach(open::add);
+            }
+        }
+        return false;
     }
 
     private synchronized void noteSeen() {
@@ -54,14 +71,23 @@ class WatchedFuture<T> extends CompletableFuture<T> {
         blindStages++;
     }
 
-    /** Called for each dependent stage, except those of {@code allOf} and {@code anyOf}. */
-    @Override
-    public synchronized <U> CompletableFuture<U> newIncompleteFuture() {
-        WatchedFuture<U> stage = new WatchedFuture<>();
-        if (stages == null) {
+    private synchronized void add(WatchedFuture<?> stage) {
+        if (stages.isEmpty()) {
             stages = new ArrayList<>(1);
         }
         stages.add(stage);
+    }
+
+    private synchronized void passOnTo(WatchedFuture<?> stage) {
+        expectBlindStage();
+        add(stage);
+    }
+
+    /** Called for each dependent stage, except those of {@code allOf} and {@code anyOf}. */
+    @Override
+    public <U> CompletableFuture<U> newIncompleteFuture() {
+        WatchedFuture<U> stage = new WatchedFuture<>();
+        add(stage);
         return stage;
     }
 
@@ -193,21 +219,38 @@ class WatchedFuture<T> extends CompletableFuture<T> {
     @Override
     public <U> CompletableFuture<U> thenCompose(
             Function<? super T, ? extends CompletionStage<U>> action) {
-        expectBlindStage();
-        return super.thenCompose(action);
+        return compose(action, super::thenCompose);
     }
 
     @Override
     public <U> CompletableFuture<U> thenComposeAsync(
             Function<? super T, ? extends CompletionStage<U>> action) {
-        expectBlindStage();
-        return super.thenComposeAsync(action);
+        return compose(action, super::thenComposeAsync);
     }
 
     @Override
     public <U> CompletableFuture<U> thenComposeAsync(
             Function<? super T, ? extends CompletionStage<U>> action, Executor executor) {
+        return compose(action, watched -> super.thenComposeAsync(watched, executor));
+    }
+
+    /** Lets a record that the action sends pass its failure on to the result, too. */
+    private <U> CompletableFuture<U> compose(
+            Function<? super T, ? extends CompletionStage<U>> action,
+            Function<Function<T, CompletionStage<U>>, CompletableFuture<U>> addStage) {
+        WatchedFuture<U> link =
+                new WatchedFuture<>(); // the action may run before the result exists
         expectBlindStage();
-        return super.thenComposeAsync(action, executor);
+        CompletableFuture<U> result =
+                addStage.apply(
+                        value -> {
+                            CompletionStage<U> inner = action.apply(value);
+                            if (inner instanceof WatchedFuture<?> watched) {
+                                watched.passOnTo(link);
+                            }
+                            return inner;
+                        });
+        link.passOnTo((WatchedFuture<U>) result);
+        return result;
     }
 }
