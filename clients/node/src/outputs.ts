@@ -2,7 +2,7 @@
 // Rule that an input is finished only after the records that were sent before are stored.
 import { inspect } from "node:util";
 import type { MessageInitShape } from "@bufbuild/protobuf";
-import { asFailure, TaffrailError } from "./errors.js";
+import { asFailure, TaffrailError, withCauses } from "./errors.js";
 import type { ConsumeRequestSchema } from "./generated/taffrail/v1/group_service_pb.js";
 
 type Request = MessageInitShape<typeof ConsumeRequestSchema>;
@@ -82,16 +82,10 @@ export class UnhandledFailures {
 
 /** Returns one key for all reasons that are no errors, because Node replaces those before it throws them. */
 function keyOf(reason: unknown): string {
-  if (reason instanceof TaffrailError) return reason.details; // programs add to the message, and throw again
+  // Its first message, because programs add to it and throw the error again.
+  if (reason instanceof TaffrailError) return `${reason.reason}: ${reason.details}`;
   const isOwn = reason instanceof Error && (reason as { code?: unknown }).code !== "ERR_UNHANDLED_REJECTION";
   return isOwn ? reason.message : "";
-}
-
-/** Returns an error and those that it wraps. */
-function withCauses(thrown: unknown): unknown[] {
-  const chain = new Set([thrown]);
-  for (const each of chain) if (each instanceof Error && each.cause instanceof Error) chain.add(each.cause);
-  return [...chain];
 }
 
 /** Does what Node does in this mode if there is no listener. */

@@ -58,6 +58,10 @@ for (const [name, body] of [
     `void client.send("no-such-topic", { value: "v" }).catch((e) => { e.message += "!"; throw e; });`,
   ],
   [
+    "a record whose message is thrown again",
+    `void client.send("no-such-topic", { value: "v" }).catch((e) => { throw new Error(e.message); });`,
+  ],
+  [
     "a record whose error is thrown again as a cause",
     `void client.send("no-such-topic", { value: "v" }).catch((cause) => { throw new Error("x", { cause }); });`,
   ],
