@@ -419,6 +419,38 @@ class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
         await self.forward(send)
         self.assert_leaves_at(0)
 
+    async def test_a_flush_counts_in_a_task_only_if_the_loop_gets_its_error(self):
+        async def ignore(_):
+            await self.client.send(self.out, "no key")
+            flushers.append(asyncio.create_task(self.client.flush()))
+            await asyncio.wait(flushers)
+
+        async def take(_):
+            await self.client.send(self.out, "no key")
+            with self.assertRaises(taffrail.TaffrailError):
+                await asyncio.wait_for(self.client.flush(), 50)
+
+        flushers = []
+        await self.forward(ignore)
+        self.assert_leaves_at(0)
+        self.assertTrue(all(each.exception() for each in flushers))
+        with contextlib.suppress(taffrail.TaffrailError):
+            await self.client.flush()
+        await self.forward(take)
+        self.assert_leaves_at(3)
+
+    async def test_a_task_of_the_loop_gets_a_failure_only_once(self):
+        async def flush_twice():
+            await self.flush_fails()
+            await self.client.flush()
+
+        async def send(_):
+            await self.client.send(self.out, "no key")
+            await asyncio.create_task(flush_twice())
+
+        await self.forward(send)
+        self.assert_leaves_at(3)
+
     async def test_only_its_own_flush_shows_a_worker_the_failure_of_a_helper(self):
         async def work(flush_context):
             async def handle(_):

@@ -26,7 +26,7 @@ of them a helper has sent d. So a handler takes the part of the loop only while 
 progress, and any other caller only while none is.
 
 An asyncio task that the loop has started flushes for the loop only if it then ends, as that of
-`wait_for` does. One that lives on, or is cancelled, has told the loop nothing.
+`wait_for` does. One that lives on, is cancelled or fails unawaited has told the loop nothing.
 """
 
 import asyncio
@@ -75,6 +75,12 @@ def _is_unreported(batch: Batch) -> bool:
 def _unaware_handlers(batch: Batch) -> set[Attempt]:
     """Returns the running handlers that have not seen the failure of one of their records."""
     return {each for _, each in _unseen(batch) if isinstance(each, Attempt) and each.is_running}
+
+
+def _has_reported_back(task: asyncio.Task[object]) -> bool:
+    """Returns whether a task has returned, or has raised an exception that somebody has taken."""
+    is_unretrieved = getattr(task, "_log_traceback", False)  # asyncio has no public form of this
+    return task.done() and not task.cancelled() and not is_unretrieved
 
 
 class Failures:
@@ -198,10 +204,10 @@ class Witness:
         if handlers or self._runner is not None:
             if not self._answers_for_helpers(handlers):
                 return []
-            missed = self._flushed_by_others(batches)
             if _attempts.runner() not in (self._runner, *handlers.values()):
                 with contextlib.suppress(RuntimeError):  # this thread runs no event loop
                     helper = asyncio.current_task()
+            missed = self._flushed_by_others(batches, helper)
         for batch in self._failed.intersection(batches).union(missed):
             if not self._is_shown(batch):
                 self._shown[batch] = helper
@@ -209,7 +215,7 @@ class Witness:
 
     def _is_shown(self, batch: Batch) -> bool:
         helper = self._shown.get(batch)
-        return batch in self._shown and (not helper or (helper.done() and not helper.cancelled()))
+        return batch in self._shown and (not helper or _has_reported_back(helper))
 
     def _answers_for_helpers(self, handlers: dict[object, object]) -> bool:
         """Returns whether the caller is the only handler in progress, or else the loop."""
@@ -217,12 +223,13 @@ class Witness:
             return list(handlers) == [_TURN.get()]
         return self._runner == _attempts.runner() or _TURN.get() is self._turn
 
-    def _flushed_by_others(self, known: list[Batch]) -> list[Batch]:
+    def _flushed_by_others(self, known: list[Batch], helper: object) -> list[Batch]:
         return [
             batch
             for batch in self._failed.difference(known)
             if batch.is_flushed
             and not self._is_shown(batch)
+            and (helper is None or self._shown.get(batch) is not helper)
             and not all(isinstance(each, Attempt) for each in self._failures.unaware_origins(batch))
         ]
 
