@@ -52,7 +52,6 @@ public final class Coordinator {
     private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
     private static final int TICK_MS = 100;
     private static final int RETRY_MS = 250;
-    private static final int RENEWAL_PATIENCE_MS = 8_000;
 
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
@@ -374,7 +373,7 @@ public final class Coordinator {
             return run(step);
         }
         Function<Verdict, Committed> refusal = verdict -> new Committed(verdict, List.of());
-        return run(() -> awaitRenewal(groupId, nowMs() + RENEWAL_PATIENCE_MS))
+        return run(() -> awaitRenewal(groupId))
                 .thenCompose(done -> ifHere(caller, groupId, refusal, step));
     }
 
@@ -382,14 +381,14 @@ public final class Coordinator {
      * Completes once a lapsed lease is renewed or lost, as after a pause of this process. Clients
      * retry a refused commit only briefly, and then give the error to the application.
      */
-    private CompletableFuture<Void> awaitRenewal(String groupId, long deadlineMs) {
+    private CompletableFuture<Void> awaitRenewal(String groupId) {
         HostedGroup group = groups.get(groupId);
-        if (stopped || group == null || !group.hasLapsed(nowMs()) || nowMs() >= deadlineMs) {
+        if (stopped || group == null || !group.holdsBackCommits(nowMs())) {
             return completedFuture(null);
         }
         return completedFuture(groupId)
                 .thenComposeAsync(
-                        same -> awaitRenewal(same, deadlineMs),
+                        this::awaitRenewal,
                         CompletableFuture.delayedExecutor(TICK_MS, TimeUnit.MILLISECONDS, thread));
     }
 

@@ -11,6 +11,8 @@ import java.util.stream.Collectors;
 
 /** Group that this gateway coordinates, with its lease. For the coordinator's thread. */
 final class HostedGroup {
+    static final int PATIENCE_MS = 8_000;
+
     final String id;
     final ClassicGroup members = new ClassicGroup();
 
@@ -34,6 +36,7 @@ final class HostedGroup {
     long leaseEndMs;
     long renewalMs;
     boolean renewing;
+    private long patienceEndMs = Long.MIN_VALUE;
 
     /** State of the members in the last report to the cluster. */
     ClassicGroup.State reported = ClassicGroup.State.EMPTY;
@@ -42,9 +45,18 @@ final class HostedGroup {
         this.id = id;
     }
 
-    /** Returns whether a lease was granted, and may have ended since. */
-    boolean hasLapsed(long nowMs) {
-        return lease != 0 && nowMs >= leaseEndMs;
+    /**
+     * Returns whether commits wait for the renewal of a lease that has lapsed. They share one
+     * deadline, because a member's heartbeats queue behind each of them.
+     */
+    boolean holdsBackCommits(long nowMs) {
+        if (lease == 0 || nowMs < leaseEndMs) {
+            return false;
+        }
+        if (patienceEndMs <= leaseEndMs) { // it belongs to an earlier lapse
+            patienceEndMs = nowMs + PATIENCE_MS;
+        }
+        return nowMs < patienceEndMs;
     }
 
     /**

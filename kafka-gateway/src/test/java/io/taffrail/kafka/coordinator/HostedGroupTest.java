@@ -37,4 +37,19 @@ class HostedGroupTest {
 
         assertThat(List.of(group.nextCaller(), group.nextCaller())).containsOnly(staying);
     }
+
+    @Test
+    void commitsShareOneWaitForEachLapseOfTheLease() {
+        HostedGroup hosted = new HostedGroup("g");
+        hosted.lease = 1;
+        for (long endMs : new long[] {6_000, 100_000}) {
+            hosted.leaseEndMs = endMs;
+            long noticedMs = endMs + 60_000;
+
+            assertThat(hosted.holdsBackCommits(endMs - 1)).isFalse();
+            assertThat(hosted.holdsBackCommits(noticedMs)).isTrue();
+            assertThat(hosted.holdsBackCommits(noticedMs + HostedGroup.PATIENCE_MS - 1)).isTrue();
+            assertThat(hosted.holdsBackCommits(noticedMs + HostedGroup.PATIENCE_MS)).isFalse();
+        }
+    }
 }
