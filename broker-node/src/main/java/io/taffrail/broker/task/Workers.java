@@ -59,12 +59,17 @@ final class Workers {
     /** Returns whether workers ask for tasks, but all have their room taken by lost ones (Q3). */
     boolean allHang() {
         return !polling.isEmpty()
-                && workers.values().stream().allMatch(worker -> worker.held.isEmpty())
+                && workers.values().stream().noneMatch(Workers::isHealthy)
                 && polling.stream()
                         .allMatch(
                                 seat ->
                                         seat.worker.lost.size()
                                                 >= Math.max(1, seat.poll.maxTasks()));
+    }
+
+    /** Does not look at its poll, because a worker has none for a moment after each answer. */
+    private static boolean isHealthy(Worker worker) {
+        return !worker.held.isEmpty() || (!worker.stopped && worker.lost.isEmpty());
     }
 
     /**

@@ -43,6 +43,8 @@ class SharedWorkersTest {
         mail.pass(Workers.POLL_MS);
 
         assertThat(mail.queue().figures().obstacle().orElse("")).doesNotContain("all workers");
+        fresh.settle(DONE);
+        assertThat(mail.queue().figures().obstacle().orElse("")).doesNotContain("all workers");
     }
 
     @Test
