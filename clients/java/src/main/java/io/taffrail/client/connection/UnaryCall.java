@@ -9,6 +9,7 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Optional;
@@ -219,5 +220,19 @@ public final class UnaryCall<Q, A> {
         public void onCompleted() {
             // the answer came with onNext, without which there is an error
         }
+    }
+
+    /**
+     * Returns the error with which the future of a request has failed.
+     *
+     * @throws IllegalStateException for any other exception, which is a bug
+     */
+    public static TaffrailException errorOf(Throwable failure, String requested) {
+        Throwable cause = Futures.causeOf(failure);
+        if (cause instanceof TaffrailException refused) {
+            return refused;
+        }
+        throw new IllegalStateException(
+                "the request for " + requested + " failed with an unexpected exception", cause);
     }
 }

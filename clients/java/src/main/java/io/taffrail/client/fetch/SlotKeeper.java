@@ -15,7 +15,7 @@ import io.taffrail.client.connection.Failure;
 import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.Route;
 import io.taffrail.client.connection.Traffic;
-import io.taffrail.model.Futures;
+import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
@@ -249,7 +249,7 @@ final class SlotKeeper implements FetchStream.Listener {
                 return;
             }
             reader.setOpening(false);
-            TaffrailException why = unwrap(failure);
+            TaffrailException why = UnaryCall.errorOf(failure, "metadata");
             if (why.retriable() && !connection.settings().waitForBroker()) {
                 reader.attemptFailed(why);
                 reopenLater(reader, TICK);
@@ -258,15 +258,6 @@ final class SlotKeeper implements FetchStream.Listener {
                 lock.notifyAll();
             }
         }
-    }
-
-    private static TaffrailException unwrap(Throwable failure) {
-        Throwable cause = Futures.causeOf(failure);
-        if (cause instanceof TaffrailException refused) {
-            return refused;
-        }
-        throw new IllegalStateException(
-                "the request for metadata failed with an unexpected exception", cause);
     }
 
     private void openSlot(PartitionReader reader) {

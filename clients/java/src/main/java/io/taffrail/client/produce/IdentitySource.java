@@ -7,7 +7,6 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
-import io.taffrail.model.Futures;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -77,19 +76,10 @@ final class IdentitySource {
             answered.forEach(writer -> writer.onIdentity(newest));
             return;
         }
-        TaffrailException why = unwrap(failure);
+        TaffrailException why = UnaryCall.errorOf(failure, "a producer id");
         if (!why.retriable()) {
             newest = ProducerIdentity.NONE; // the next request gets a new id
         }
         answered.forEach(writer -> writer.onNoIdentity(why));
-    }
-
-    private static TaffrailException unwrap(Throwable failure) {
-        Throwable cause = Futures.causeOf(failure);
-        if (cause instanceof TaffrailException refused) {
-            return refused;
-        }
-        throw new IllegalStateException(
-                "the request for a producer id failed with an unexpected exception", cause);
     }
 }
