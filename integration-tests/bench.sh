@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs the benchmarks against what is built here. See docs/benchmarks.md and docs/internals/benchmarking.md.
+# Runs the benchmarks against what is built here. See docs/reference/benchmarks.md and docs/internals/benchmarking.md.
 #
 #   bench.sh build                 compile everything and note the class path
 #   bench.sh store [options]       whole logs on a disk; --help lists the options

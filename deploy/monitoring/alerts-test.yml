@@ -84,7 +84,7 @@ tests:
               summary: Node n1:9652 is running, but has not been ready for 15 minutes.
               description: The node does not do all its work yet, and a rolling restart waits for it.
               runbook: "Open http://n1:9652/readyz: it says what the node is waiting for."
-              manual: docs/operations.md#taffrailnodenotready
+              manual: docs/operate/alerts.md#taffrailnodenotready
 
   - name: controllers without a leader, controllers that are all down, and a change of leader, which is no reason for an alert
     interval: 15s
@@ -145,7 +145,7 @@ tests:
               runbook: >-
                 The metric taffrail_partition_offline names the partitions. `taffrail topic describe TOPIC` shows their replicas: start
                 the brokers in the column ISR, or in ELR if ISR is empty.
-              manual: docs/operations.md#taffrailpartitionsoffline
+              manual: docs/operate/alerts.md#taffrailpartitionsoffline
     promql_expr_test:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 4m

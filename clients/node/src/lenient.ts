@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Checks for the calls that have always accepted more than their types say (docs/compatibility.md).
+// Checks for the calls that have always accepted more than their types say (docs/reference/compatibility.md).
 // Programs share one object between calls, and pass values from JSON or the environment.
 import * as check from "./checks.js";
 import type { Log } from "./log.js";

@@ -63,7 +63,7 @@ class OutputsTest(OutputsCase):
         self.assertRaises(taffrail.TaffrailError, self.client.flush)
 
     def test_the_recipe_of_the_manual(self):
-        page = (Path(__file__).parents[3] / "docs/clients.md").read_text()
+        page = (Path(__file__).parents[3] / "docs/reference/clients.md").read_text()
         code = page.split("## Read, change and write")[1].split("```")[1].removeprefix("python")
         for name, own in (
             ("loud-orders", self.out),

@@ -1,9 +1,9 @@
-# Number of pods. Each pod is a broker. To change the size of a cluster that has data, read docs/cluster-size.md first: a
+# Number of pods. Each pod is a broker. To change the size of a cluster that has data, read docs/operate/cluster-size.md first: a
 # broker must be decommissioned before its pod is removed.
 replicas: 3
 
 # Number of pods that are also controllers, from the first one: 1, 3 or 5, and not more than replicas. Do not change this
-# without the steps in docs/cluster-size.md.
+# without the steps in docs/operate/cluster-size.md.
 controllers: 3
 
 image:
@@ -12,23 +12,23 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # names of secrets
 
-# Further settings from docs/configuration.md, each key in one piece:
+# Further settings from docs/reference/configuration.md, each key in one piece:
 #   default.partitions: 6
 #   topic.retention.ms: 86400000
 # The chart itself sets node.id, roles, rack, data.dir, controllers, insecure.listen and the addresses.
 config: {}
 
-# Topics, queues, rules and quotas, as the file of `taffrail apply` has them (docs/commands.md). A Job applies them after each
+# Topics, queues, rules and quotas, as the file of `taffrail apply` has them (docs/clients/command-line.md). A Job applies them after each
 # installation and upgrade. It deletes no topic. Put names in quotes, because Helm reads no as false, and 1.10 as 1.1.
 apply: {}
 
-# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see "Larger volumes" in docs/kubernetes.md.
+# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see "Larger volumes" in docs/install/kubernetes.md.
 storage:
   size: 100Gi
   class: "" # default: the cluster's default storage class
   annotations: {} # of the claims
 
-# Store for the closed segments of tiered topics (docs/tiers.md).
+# Store for the closed segments of tiered topics (docs/install/object-store.md).
 tier:
   store: "" # s3://BUCKET/PREFIX, or the path of a volume in extraVolumeMounts that all pods share
   s3:
@@ -106,7 +106,7 @@ preStopSleepSeconds: 3
 # after 60 s at the latest.
 terminationGracePeriodSeconds: 75
 
-# See docs/security.md. Administrators and tokens are settings in config.
+# See docs/install/security.md. Administrators and tokens are settings in config.
 tls:
   secret: "" # Secret with tls.crt, tls.key and ca.crt for all nodes, as cert-manager writes it. Default: no TLS
   principal: "" # principal of that certificate, such as cert:taffrail-node
@@ -170,7 +170,7 @@ console:
   keyTypes: {}
   resources: {} # default: 100m of CPU, 512Mi of memory, at most 1Gi
 
-# The nodes serve Kafka's clients inside of Kubernetes on port 9092 (docs/kafka.md). With TLS enforced, clients use SASL_SSL and tokens.
+# The nodes serve Kafka's clients inside of Kubernetes on port 9092 (docs/clients/kafka.md). With TLS enforced, clients use SASL_SSL and tokens.
 kafka:
   enabled: false
 
@@ -180,7 +180,7 @@ kafkaGateway:
   enabled: false
   replicas: 2
   autoCreateTopics: false
-  # Secret with tls.crt and tls.key of the gateways, never that of a node: see "Kafka gateway" in docs/kubernetes.md. Clients
+  # Secret with tls.crt and tls.key of the gateways, never that of a node: see "Kafka gateway" in docs/install/kubernetes.md. Clients
   # then use SASL_SSL with their tokens.
   tlsSecret: ""
   resources: {} # default: 250m of CPU, 1Gi of memory. The heap is 40 % of the memory limit, which must be at least 640Mi

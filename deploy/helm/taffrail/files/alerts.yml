@@ -16,7 +16,7 @@ groups:
           runbook: >-
             Check the network between Prometheus and the nodes, and start the nodes that are down. The last lines of a node's log say
             why it stopped.
-          manual: docs/operations.md#taffrailclusterdown
+          manual: docs/operate/alerts.md#taffrailclusterdown
 
       - alert: TaffrailTargetsMissing
         expr: absent(up{job=~".*taffrail.*"})
@@ -28,7 +28,7 @@ groups:
           description: All pods are gone or pending, or the scrape job is. No other alert can fire.
           runbook: >-
             Run `taffrail cluster health`. If it answers, repair the scrape job. Otherwise find out why the pods do not start.
-          manual: docs/operations.md#taffrailtargetsmissing
+          manual: docs/operate/alerts.md#taffrailtargetsmissing
 
       - alert: TaffrailBrokersFenced
         expr: max by (cluster) (taffrail_controller_brokers_fenced) > 0
@@ -40,7 +40,7 @@ groups:
           description: They lead no partitions, and their replicas fall behind. A pod that is gone or pending causes no other alert of its own.
           runbook: >-
             `taffrail cluster health` names them. Start them. If one was removed on purpose, run `taffrail broker unregister ID`.
-          manual: docs/operations.md#taffrailbrokersfenced
+          manual: docs/operate/alerts.md#taffrailbrokersfenced
 
       - alert: TaffrailNodeDown
         expr: up{job=~".*taffrail.*"} == 0
@@ -53,7 +53,7 @@ groups:
             Other nodes serve its partitions, except those with a single replica. If one more node fails, partitions may refuse writes.
           runbook: >-
             Start the node again. The last lines of its log say why it stopped. Do not stop another node until this one is ready.
-          manual: docs/operations.md#taffrailnodedown
+          manual: docs/operate/alerts.md#taffrailnodedown
 
       - alert: TaffrailNodeNotReady
         expr: taffrail_node_ready == 0
@@ -65,7 +65,7 @@ groups:
           description: The node does not do all its work yet, and a rolling restart waits for it.
           runbook: >-
             Open http://{{ $labels.instance }}/readyz: it says what the node is waiting for.
-          manual: docs/operations.md#taffrailnodenotready
+          manual: docs/operate/alerts.md#taffrailnodenotready
 
       - alert: TaffrailNoActiveController
         expr: count by (cluster) (taffrail_node_info) unless on (cluster) taffrail_controller_active == 1
@@ -79,7 +79,7 @@ groups:
           runbook: >-
             Start the controllers that are down: a majority of them must run. If a majority is running, check that they reach each
             other's raft.listen address.
-          manual: docs/operations.md#taffrailnoactivecontroller
+          manual: docs/operate/alerts.md#taffrailnoactivecontroller
 
       - alert: TaffrailPartitionsOffline
         expr: max by (cluster) (taffrail_controller_partitions_offline) > 0
@@ -92,7 +92,7 @@ groups:
           runbook: >-
             The metric taffrail_partition_offline names the partitions. `taffrail topic describe TOPIC` shows their replicas: start the
             brokers in the column ISR, or in ELR if ISR is empty.
-          manual: docs/operations.md#taffrailpartitionsoffline
+          manual: docs/operate/alerts.md#taffrailpartitionsoffline
 
       - alert: TaffrailPartitionsUnderMinIsr
         expr: max by (cluster) (taffrail_controller_partitions_under_min_isr) > 0
@@ -106,7 +106,7 @@ groups:
             Run `taffrail cluster health`, and start the brokers that are down. If all are running, the metric
             taffrail_partition_under_min_isr names the partitions, and `taffrail topic describe TOPIC` shows which replicas lag. Look at
             the disks and logs of their brokers.
-          manual: docs/operations.md#taffrailpartitionsunderminisr
+          manual: docs/operate/alerts.md#taffrailpartitionsunderminisr
 
       - alert: TaffrailPartitionsUnderReplicated
         expr: max by (cluster) (taffrail_controller_partitions_under_replicated) > 0
@@ -119,7 +119,7 @@ groups:
           runbook: >-
             Run `taffrail cluster health`: it names the brokers that are down or catching up. Start a broker that is down. If it is lost
             for good, run `taffrail broker decommission ID`, which copies its replicas to other brokers.
-          manual: docs/operations.md#taffrailpartitionsunderreplicated
+          manual: docs/operate/alerts.md#taffrailpartitionsunderreplicated
 
       - alert: TaffrailPartitionsLackReplicas
         expr: max by (cluster) (taffrail_controller_partitions_lacking_replicas) > 0
@@ -132,7 +132,7 @@ groups:
           runbook: >-
             Run `taffrail cluster health`: it names the partitions. `taffrail topic alter TOPIC --replication-factor R` adds the
             missing replicas.
-          manual: docs/operations.md#taffrailpartitionslackreplicas
+          manual: docs/operate/alerts.md#taffrailpartitionslackreplicas
 
       - alert: TaffrailCommittedRecordsMissing
         expr: max by (cluster) (taffrail_controller_partitions_contradicted) > 0
@@ -147,7 +147,7 @@ groups:
           runbook: >-
             Do not delete any data. `taffrail cluster health` says how to choose the replica whose records are kept. `taffrail topic
             describe TOPIC` shows the replicas.
-          manual: docs/operations.md#taffrailcommittedrecordsmissing
+          manual: docs/operate/alerts.md#taffrailcommittedrecordsmissing
 
       - alert: TaffrailPossibleLoss
         expr: max by (cluster) (taffrail_controller_partitions_possible_loss) > 0
@@ -160,7 +160,7 @@ groups:
           runbook: >-
             Do not delete any data. Start the brokers that are down. `taffrail cluster accept-loss --all --dry-run` lists the partitions
             and offsets. Without --dry-run, they continue without these records.
-          manual: docs/operations.md#taffrailpossibleloss
+          manual: docs/operate/alerts.md#taffrailpossibleloss
 
       - alert: TaffrailJournalNotInUse
         expr: taffrail_journal_state{state=~"full|failed|kept"} == 1
@@ -172,7 +172,7 @@ groups:
           description: Each log needs its own fsyncs, so writes are slower. No record is lost.
           runbook: >-
             `taffrail cluster health` names the remedy. Never delete the journal.
-          manual: docs/operations.md#taffrailjournalnotinuse
+          manual: docs/operate/alerts.md#taffrailjournalnotinuse
 
       - alert: TaffrailReplicaFaulty
         expr: taffrail_replicas_faulty > 0
@@ -187,7 +187,7 @@ groups:
           runbook: >-
             The node's log names the files and the reason. Check the disk. If it is failing, replace it, and run `taffrail cluster
             replace-disk NODE`.
-          manual: docs/operations.md#taffrailreplicafaulty
+          manual: docs/operate/alerts.md#taffrailreplicafaulty
 
       - alert: TaffrailDamageFound
         expr: taffrail_replicas_recently_damaged > 0
@@ -200,7 +200,7 @@ groups:
             The broker repairs them by itself, but the damage may be the first sign of a failing disk.
           runbook: >-
             The node's log names the files. Check the disk. If it is failing, replace it, and run `taffrail cluster replace-disk NODE`.
-          manual: docs/operations.md#taffraildamagefound
+          manual: docs/operate/alerts.md#taffraildamagefound
 
       - alert: TaffrailDiskNotWritable
         expr: taffrail_disk_writable == 0
@@ -214,7 +214,7 @@ groups:
             `taffrail broker describe ID` shows the state of the disk and its free space. If it is full, enlarge it
             or shorten the retention of large topics with `taffrail topic alter`. If it has failed, replace it, and run `taffrail cluster
             replace-disk NODE`.
-          manual: docs/operations.md#taffraildisknotwritable
+          manual: docs/operate/alerts.md#taffraildisknotwritable
 
       - alert: TaffrailDiskNearlyFull
         expr: |
@@ -229,7 +229,7 @@ groups:
           runbook: >-
             Enlarge the disk, shorten the retention of large topics with `taffrail topic alter`, or add a broker and run
             `taffrail cluster reassign --balance`.
-          manual: docs/operations.md#taffraildisknearlyfull
+          manual: docs/operate/alerts.md#taffraildisknearlyfull
 
       - alert: TaffrailCompactionFailing
         expr: taffrail_compaction_failing_logs > 0
@@ -242,7 +242,7 @@ groups:
           runbook: >-
             `taffrail cluster health` names the partition and the reason. Usually the disk has no room for the copy of a segment: free some
             space, or move replicas away.
-          manual: docs/operations.md#taffrailcompactionfailing
+          manual: docs/operate/alerts.md#taffrailcompactionfailing
 
       - alert: TaffrailBudgetNearlySpent
         expr: taffrail_budget_used_ratio >= 0.8
@@ -254,7 +254,7 @@ groups:
           description: At 100%, the node refuses requests that need more of it, also those of other clients.
           runbook: >-
             The node's log has a warning that says how to make room, or which setting to raise.
-          manual: docs/operations.md#taffrailbudgetnearlyspent
+          manual: docs/operate/alerts.md#taffrailbudgetnearlyspent
 
       - alert: TaffrailTransactionStuck
         expr: taffrail_transaction_oldest_age_seconds > 15 * 60
@@ -267,7 +267,7 @@ groups:
           runbook: >-
             `taffrail transaction list` shows the transaction. It ends by itself once its coordinator and its partition work again:
             `taffrail cluster health` shows what they lack.
-          manual: docs/operations.md#taffrailtransactionstuck
+          manual: docs/operate/alerts.md#taffrailtransactionstuck
 
       - alert: TaffrailQueueHeldUp
         expr: max without (instance, pod) (taffrail_queue_held_up) == 1
@@ -279,7 +279,7 @@ groups:
           description: Later records get no worker, even if they are due. Nothing is lost before their retention ends.
           runbook: >-
             Run `taffrail queue describe QUEUE`. It names the limit or the fault.
-          manual: docs/operations.md#taffrailqueueheldup
+          manual: docs/operate/alerts.md#taffrailqueueheldup
 
       - alert: TaffrailQueueWithoutWorkers
         expr: >-
@@ -293,7 +293,7 @@ groups:
           description: No job is done until a worker connects.
           runbook: >-
             Run `taffrail queue describe QUEUE`. Start or repair its workers.
-          manual: docs/operations.md#taffrailqueuewithoutworkers
+          manual: docs/operate/alerts.md#taffrailqueuewithoutworkers
 
       - alert: TaffrailQueueNearRetention
         expr: >-
@@ -307,7 +307,7 @@ groups:
           description: Retention does not wait for a queue. It deletes the record even if no worker has done it.
           runbook: >-
             Run `taffrail queue describe QUEUE`. Start or repair its workers, or raise retention.ms of its topic.
-          manual: docs/operations.md#taffrailqueuenearretention
+          manual: docs/operate/alerts.md#taffrailqueuenearretention
 
       # The total moves between brokers with its queue, so increase() would miss what expires during a failover.
       - alert: TaffrailQueueRecordsExpired
@@ -322,7 +322,7 @@ groups:
           description: These jobs are neither done nor dead letters.
           runbook: >-
             Run `taffrail queue describe QUEUE`. Raise the retention of its topic, add workers, and have the jobs sent again.
-          manual: docs/operations.md#taffrailqueuerecordsexpired
+          manual: docs/operate/alerts.md#taffrailqueuerecordsexpired
 
       - alert: TaffrailTierUploadsBehind
         expr: taffrail_tier_upload_lag_seconds > 15 * 60
@@ -335,7 +335,7 @@ groups:
           runbook: >-
             Run `taffrail cluster health`. If the store fails, the node's log says why. Otherwise look for an open transaction with
             `taffrail transaction list`, and compare the rate of uploads with that of producers.
-          manual: docs/operations.md#taffrailtieruploadsbehind
+          manual: docs/operate/alerts.md#taffrailtieruploadsbehind
 
       - alert: TaffrailTierStoreFailing
         expr: >-
@@ -350,7 +350,7 @@ groups:
           runbook: >-
             The node's log names the store or the object, the reason, and what to do. Do not delete any object. `taffrail tier verify
             STORE` checks all objects.
-          manual: docs/operations.md#taffrailtierstorefailing
+          manual: docs/operate/alerts.md#taffrailtierstorefailing
 
       - alert: TaffrailTierObjectsKept
         expr: max by (cluster) (taffrail_health_findings{kind="tier_objects_kept"}) > 0
@@ -362,7 +362,7 @@ groups:
           description: Somebody has put them back, or an upload arrived late. They take space until you decide.
           runbook: >-
             `taffrail cluster health` names the tier or the partition, and how to restore or delete the objects.
-          manual: docs/operations.md#taffrailtierobjectskept
+          manual: docs/operate/alerts.md#taffrailtierobjectskept
 
       - alert: TaffrailCertificateExpiresSoon
         expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
@@ -374,7 +374,7 @@ groups:
           description: After that, clients and other nodes cannot connect to the node.
           runbook: >-
             Replace the files of the certificate and its key. The node reads them without a restart. If it refuses them, its log says why.
-          manual: docs/operations.md#taffrailcertificateexpiressoon
+          manual: docs/operate/alerts.md#taffrailcertificateexpiressoon
 
       - alert: TaffrailNoBrokers
         expr: max by (cluster) (taffrail_health_findings{kind="no_brokers"}) > 0
@@ -386,7 +386,7 @@ groups:
           description: The controllers run, but clients can neither write nor read.
           runbook: >-
             Start the brokers. If they run, their logs say why they cannot join.
-          manual: docs/operations.md#taffrailnobrokers
+          manual: docs/operate/alerts.md#taffrailnobrokers
 
       - alert: TaffrailControllersAtRisk
         expr: max by (cluster) (taffrail_health_findings{kind=~"controller_silent|two_controllers"}) > 0
@@ -399,7 +399,7 @@ groups:
           runbook: >-
             `taffrail cluster health` says which it is. Start the silent controller and check its `raft.listen` address, or add a third
             one with `taffrail cluster add-controller`.
-          manual: docs/operations.md#taffrailcontrollersatrisk
+          manual: docs/operate/alerts.md#taffrailcontrollersatrisk
 
       - alert: TaffrailSharedNodeId
         expr: max by (cluster) (taffrail_health_findings{kind="shared_node_id"}) > 0
@@ -411,7 +411,7 @@ groups:
           description: The later one cannot join the cluster.
           runbook: >-
             `taffrail cluster health` names both addresses. Give each node its own `node.id` and `data.dir`.
-          manual: docs/operations.md#taffrailsharednodeid
+          manual: docs/operate/alerts.md#taffrailsharednodeid
 
       - alert: TaffrailMovesStuck
         expr: max by (cluster) (taffrail_health_findings{kind=~"moves_stalled|decommission_stuck|copies_paused"}) > 0
@@ -424,7 +424,7 @@ groups:
           runbook: >-
             `taffrail cluster health` names the brokers. Start them, free some disk space, or add a broker. `taffrail cluster reassign`
             with `--to` or `--cancel` changes a move.
-          manual: docs/operations.md#taffrailmovesstuck
+          manual: docs/operate/alerts.md#taffrailmovesstuck
 
       - alert: TaffrailRepairsSlow
         expr: max by (cluster) (taffrail_health_findings{kind=~"replicas_faulty|repairs_throttled"}) > 0
@@ -437,7 +437,7 @@ groups:
           runbook: >-
             `taffrail cluster health` names the cause. Start the brokers that are down, or raise the limit with `taffrail cluster reassign
             --throttle BYTES`.
-          manual: docs/operations.md#taffrailrepairsslow
+          manual: docs/operate/alerts.md#taffrailrepairsslow
 
       - alert: TaffrailUnfinishedWriteDropped
         expr: max by (cluster) (taffrail_health_findings{kind="unfinished_write_dropped"}) > 0
@@ -449,7 +449,7 @@ groups:
           description: No acknowledged record is lost, unless the disk also changed stored bytes.
           runbook: >-
             `taffrail cluster health` names the partitions. `taffrail cluster accept-loss --topic TOPIC` ends the alert.
-          manual: docs/operations.md#taffrailunfinishedwritedropped
+          manual: docs/operate/alerts.md#taffrailunfinishedwritedropped
 
       - alert: TaffrailRackRisk
         expr: max by (cluster) (taffrail_health_findings{kind="rack_risk"}) > 0
@@ -462,7 +462,7 @@ groups:
           runbook: >-
             `taffrail cluster health` names the rack and the remedy. Spread controllers and replicas over three racks. If you accept the
             risk, silence this alert.
-          manual: docs/operations.md#taffrailrackrisk
+          manual: docs/operate/alerts.md#taffrailrackrisk
 
       - alert: TaffrailUpgradeNotFinalized
         expr: max by (cluster) (taffrail_health_findings{kind="upgrade_not_finalized"}) > 0
@@ -474,7 +474,7 @@ groups:
           description: The features of the new version are off.
           runbook: >-
             Upgrade all nodes, and run `taffrail cluster finalize`. After that, the earlier version no longer starts.
-          manual: docs/operations.md#taffrailupgradenotfinalized
+          manual: docs/operate/alerts.md#taffrailupgradenotfinalized
 
       - alert: TaffrailKafkaConsumersStopped
         expr: taffrail_kafka_unreadable_partitions > 0
@@ -487,7 +487,7 @@ groups:
           runbook: >-
             The log of the node or gateway names the partition and the limit. Raise its heap, or move the group past the batch with
             `taffrail group reset`.
-          manual: docs/operations.md#taffrailkafkaconsumersstopped
+          manual: docs/operate/alerts.md#taffrailkafkaconsumersstopped
 
       - alert: TaffrailKafkaBatchLimit
         expr: max by (cluster) (taffrail_health_findings{kind="kafka_batch_limit"}) > 0
@@ -500,7 +500,7 @@ groups:
           runbook: >-
             `taffrail cluster health` names the topics and the limit. Raise the heap of the brokers, or lower
             `max.message.bytes`. If Kafka's clients never use these topics, silence this alert.
-          manual: docs/operations.md#taffrailkafkabatchlimit
+          manual: docs/operate/alerts.md#taffrailkafkabatchlimit
 
       - alert: TaffrailQueueDeadLetters
         expr: max without (instance, pod) (taffrail_queue_dead_letters) > 0
@@ -512,7 +512,7 @@ groups:
           description: These jobs have failed for good. The retention of the dead-letter topic will delete them.
           runbook: >-
             Run `taffrail queue describe QUEUE`. Repair the cause, and run `taffrail queue redrive QUEUE`.
-          manual: docs/operations.md#taffrailqueuedeadletters
+          manual: docs/operate/alerts.md#taffrailqueuedeadletters
 
       - alert: TaffrailQueueDeadLettersExpired
         expr: >-
@@ -526,7 +526,7 @@ groups:
           description: These jobs can no longer be repeated from the cluster.
           runbook: >-
             Run `taffrail queue describe QUEUE`. Raise the retention of its dead-letter topic, and have the jobs sent again.
-          manual: docs/operations.md#taffrailqueuedeadlettersexpired
+          manual: docs/operate/alerts.md#taffrailqueuedeadlettersexpired
 
       - alert: TaffrailClientCertificateExpiresSoon
         expr: taffrail_tls_client_certificates_expiring > 0
@@ -538,7 +538,7 @@ groups:
           description: A client with an expired certificate cannot connect.
           runbook: >-
             The node's log names each subject and date. Renew these certificates.
-          manual: docs/operations.md#taffrailclientcertificateexpiressoon
+          manual: docs/operate/alerts.md#taffrailclientcertificateexpiressoon
 
       - alert: TaffrailSecurityReloadFailing
         expr: taffrail_security_reload_failing > 0
@@ -550,4 +550,4 @@ groups:
           description: It uses those that it had. After a day without the keys of the issuer, it refuses all tokens.
           runbook: >-
             The label `source` says which, and the log of the node says why. Repair the files, or the connection to the issuer.
-          manual: docs/operations.md#taffrailsecurityreloadfailing
+          manual: docs/operate/alerts.md#taffrailsecurityreloadfailing

@@ -47,7 +47,7 @@ exec taffrail kafka-gateway --bootstrap="$brokers" "$@"
 {{- else if and $secret (eq $secret (include "taffrail.tlsSecret" .)) -}}
 {{- fail "kafkaGateway.tlsSecret is the Secret of the nodes, whose key has all permissions. Give the gateways a certificate of their own" -}}
 {{- else if and $secret (not $issuer) -}}
-{{- fail "kafkaGateway.tlsSecret makes Kafka's clients send tokens, but the nodes accept none. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/kubernetes.md#tls-and-tokens" -}}
+{{- fail "kafkaGateway.tlsSecret makes Kafka's clients send tokens, but the nodes accept none. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/install/kubernetes.md#tls-and-tokens" -}}
 {{- end -}}
 {{- with ((.Values.kafkaGateway.resources).limits).memory -}}
 {{- if lt (include "taffrail.mebibytes" . | int64) 640 -}}

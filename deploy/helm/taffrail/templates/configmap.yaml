@@ -15,7 +15,7 @@ data:
     http.listen: 0.0.0.0:9652
     {{- if (.Values.kafka).enabled }}
     {{- if and (include "taffrail.enforcesTls" .) (not (include "taffrail.acceptsTokens" .)) }}
-    {{- fail "the nodes enforce TLS, so kafka.enabled needs tokens. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/kubernetes.md#tls-and-tokens" }}
+    {{- fail "the nodes enforce TLS, so kafka.enabled needs tokens. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/install/kubernetes.md#tls-and-tokens" }}
     {{- end }}
     kafka.listen: 0.0.0.0:9092
     {{- end }}

@@ -1,4 +1,4 @@
-// Versions that the tests use when the commands in docs/api.md name none
+// Versions that the tests use when the commands in docs/reference/api.md name none
 module example
 
 go 1.26.0

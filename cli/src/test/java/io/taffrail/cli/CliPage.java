@@ -16,13 +16,13 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
-/** Text of {@code docs/cli.md}, generated from the annotations of the commands. */
+/** Text of {@code docs/reference/cli.md}, generated from the annotations of the commands. */
 final class CliPage {
     private static final String INTRODUCTION =
             """
             # Commands and options
 
-            This page is generated from the code, and has the same texts as `--help`. [commands.md](commands.md) has the rules that
+            This page is generated from the code, and has the same texts as `--help`. [commands.md](../clients/command-line.md) has the rules that
             several commands share: output, exit codes, units, names and profiles.
             """;
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 final class CliPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "cli.md");
+    private static final Path PAGE = Path.of("..", "docs/reference/cli.md");
     private static final String WRITE = "taffrail.docs.write";
 
     @Test
@@ -20,7 +20,7 @@ final class CliPageTest {
         }
         assertThat(Files.exists(PAGE) ? Files.readString(PAGE) : "")
                 .withFailMessage(
-                        "docs/cli.md is out of date; to write it again: mvn test -pl cli -am"
+                        "docs/reference/cli.md is out of date; to write it again: mvn test -pl cli -am"
                                 + " -Dtest=CliPageTest -Dsurefire.failIfNoSpecifiedTests=false"
                                 + " -D%s=true",
                         WRITE)

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /**
- * Checks the commands of docs/operations.md without a cluster. {@code OperationsGuideIT} runs them.
+ * Checks the commands of docs/operate/alerts.md without a cluster. {@code OperationsGuideIT} runs them.
  */
 class OperationsPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "operations.md");
+    private static final Path PAGE = Path.of("..", "docs/operate/alerts.md");
     private static final CommandLine TAFFRAIL =
             Main.commandLine(Streams.ofProcess(), Map.of())
                     .setCaseInsensitiveEnumValuesAllowed(true);

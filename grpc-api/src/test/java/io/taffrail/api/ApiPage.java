@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Generated part of {@code docs/api.md}: conventions, errors, services, messages and enums. */
+/** Generated part of {@code docs/reference/api.md}: conventions, errors, services, messages and enums. */
 final class ApiPage {
     static final List<FileDescriptor> FILES =
             List.of(

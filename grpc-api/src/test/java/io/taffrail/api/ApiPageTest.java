@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ApiPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "api.md");
+    private static final Path PAGE = Path.of("..", "docs/reference/api.md");
     private static final String WRITE = "taffrail.docs.write";
     private static final String MARK =
             "*The rest of this page is generated from the comments of the `.proto` files and of"
@@ -28,7 +28,7 @@ final class ApiPageTest {
         }
         assertThat(Files.readString(PAGE))
                 .withFailMessage(
-                        "docs/api.md is out of date; to write it again: mvn test -pl grpc-api -am"
+                        "docs/reference/api.md is out of date; to write it again: mvn test -pl grpc-api -am"
                                 + " -Dtest=ApiPageTest -Dsurefire.failIfNoSpecifiedTests=false"
                                 + " -D%s=true",
                         WRITE)

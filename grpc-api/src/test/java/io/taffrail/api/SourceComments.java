@@ -49,7 +49,7 @@ final class SourceComments {
     List<String> of(String name) {
         List<String> lines = comments.getOrDefault(name, List.of());
         if (lines.isEmpty()) {
-            throw new AssertionError(name + " has no comment, but docs/api.md needs one");
+            throw new AssertionError(name + " has no comment, but docs/reference/api.md needs one");
         }
         return lines;
     }

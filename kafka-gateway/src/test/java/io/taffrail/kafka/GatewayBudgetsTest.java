@@ -38,7 +38,7 @@ class GatewayBudgetsTest {
 
     @Test
     void everyBudgetWarnsAndIsInTheManual() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "limits.md"));
+        String page = Files.readString(Path.of("..", "docs/reference/limits.md"));
         members = 1;
         for (Budget budget : List.of(memory.requests(), memory.messages(), memory.fetched())) {
             assertThat(budget.tryTake(budget.limitBytes())).isTrue();

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Rate-limited warning about a nearly spent limit that all clients share. docs/limits.md lists
+ * Rate-limited warning about a nearly spent limit that all clients share. docs/reference/limits.md lists
  * these budgets. Thread-safe.
  */
 public final class BudgetWarning {

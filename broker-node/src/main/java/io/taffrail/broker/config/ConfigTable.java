@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Table of all configuration keys. {@code docs/configuration.md} is generated from it. */
+/** Table of all configuration keys. {@code docs/reference/configuration.md} is generated from it. */
 final class ConfigTable {
     private static final Duration MILLISECOND = Duration.ofMillis(1);
     private static final long MIB = 1 << 20;
@@ -61,7 +61,7 @@ final class ConfigTable {
                     "",
                     "OpenTelemetry collector that receives traces of produce and fetch requests"
                             + " as OTLP over HTTP, such as `http://localhost:4318`. Empty: no"
-                            + " traces. See [traces](traces.md).");
+                            + " traces. See [traces](../operate/traces.md).");
     static final ConfigKey<Double> TRACES_RATIO =
             new ConfigKey<>(
                     "traces.ratio",
@@ -251,7 +251,7 @@ final class ConfigTable {
                             "empty, or IP addresses and ranges such as 10.0.3.0/24, separated by commas",
                             TrustedProxies::parse),
                     "",
-                    "[Proxies](proxies.md) that name their clients in X-Forwarded-For. Limits and the audit log then apply to these clients.");
+                    "[Proxies](../install/proxies.md) that name their clients in X-Forwarded-For. Limits and the audit log then apply to these clients.");
     static final ConfigKey<Integer> MAX_STREAMS =
             new ConfigKey<>(
                     "api.max.streams.per.connection",

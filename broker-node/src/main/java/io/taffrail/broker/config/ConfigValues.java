@@ -90,7 +90,7 @@ final class ConfigValues {
         String suggestion =
                 Suggestion.nearest(given.key(), ConfigTable.names())
                         .map(name -> ": did you mean '" + name + "'?")
-                        .orElse(": see docs/configuration.md for all keys");
+                        .orElse(": see docs/reference/configuration.md for all keys");
         return given.where() + ": there is no key '" + given.key() + "'" + suggestion;
     }
 

@@ -16,7 +16,7 @@ final class KafkaKeys {
                                     "host:port, with an IPv6 address in brackets; not port 0",
                                     KafkaKeys::listener)),
                     "",
-                    "Address on which a broker accepts [Kafka's clients](kafka.md). They need TLS and a token if the node enforces TLS. Empty: off.");
+                    "Address on which a broker accepts [Kafka's clients](../clients/kafka.md). They need TLS and a token if the node enforces TLS. Empty: off.");
     private static final ConfigKey<Optional<HostPort>> ADVERTISED =
             new ConfigKey<>(
                     "kafka.advertised",
@@ -71,7 +71,7 @@ final class KafkaKeys {
         if (SecurityKeys.needsCertificates(values)) {
             problems.add(
                     values.describe(LISTEN)
-                            + ", but Kafka's clients need tokens on a node that enforces TLS: set jwt.issuer, see docs/security.md");
+                            + ", but Kafka's clients need tokens on a node that enforces TLS: set jwt.issuer, see docs/install/security.md");
         }
     }
 

@@ -23,7 +23,7 @@ final class SecurityKeys {
                     FILE,
                     "",
                     "PEM file with this node's certificate, followed by intermediate CAs."
-                            + " It turns [security](security.md) on. Changes of the TLS files"
+                            + " It turns [security](../install/security.md) on. Changes of the TLS files"
                             + " apply without a restart.");
     private static final ConfigKey<Optional<Path>> KEY =
             new ConfigKey<>(
@@ -254,7 +254,7 @@ final class SecurityKeys {
                                         values.describe(key)
                                                 + ", which also needs "
                                                 + missing
-                                                + ": see docs/security.md"));
+                                                + ": see docs/install/security.md"));
     }
 
     private static boolean isSet(ConfigValues values, ConfigKey<?> key) {

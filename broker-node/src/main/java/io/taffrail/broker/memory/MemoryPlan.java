@@ -9,7 +9,7 @@ import io.netty.util.internal.PlatformDependent;
  * in its own way. Settings override some of the limits. Immutable.
  *
  * <p>The limits reserve nothing, and together with those of connections they exceed the heap.
- * {@code docs/memory.md} is generated from this record and has the sums.
+ * {@code docs/reference/memory.md} is generated from this record and has the sums.
  *
  * @param heapBytes maximum size of the heap
  * @param directBytes maximum size of the direct memory

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
-/** Text of {@code docs/configuration.md}, generated from the table of keys. */
+/** Text of {@code docs/reference/configuration.md}, generated from the table of keys. */
 final class ConfigurationPage {
     private static final String INTRODUCTION =
             """
@@ -24,12 +24,12 @@ final class ConfigurationPage {
             be relative to that file; the working directory is tried first. Write full paths for `data.dir`, `audit.file` and `tier.store`.
 
             In all of these, `~/` at the start of a path means the home folder. Sizes, rates and durations take the
-            [units of the command line](commands.md#units), such as `512MiB` or `7d`.
+            [units of the command line](../clients/command-line.md#units), such as `512MiB` or `7d`.
 
             If the configuration has errors, the node reports all of them at once, each with its source and the allowed values, and does not
             start. Errors are unknown keys, invalid values (even if another source overrides them), and values that contradict each other.
 
-            **Network.** Until a node [enforces TLS](security.md), every program that reaches its ports can read, write and delete
+            **Network.** Until a node [enforces TLS](../install/security.md), every program that reaches its ports can read, write and delete
             everything. Therefore such a node listens only on loopback addresses, unless `insecure.listen=true` confirms that only trusted
             machines can reach its network. An address is `host:port`, with an IPv6 address in brackets: `[::1]:9650`. If a node listens on all
             addresses (`0.0.0.0` or `[::]`), set `api.advertised` to the address at which other machines reach it.

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
 final class ConfigurationPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "configuration.md");
+    private static final Path PAGE = Path.of("..", "docs/reference/configuration.md");
     private static final String WRITE = "taffrail.docs.write";
 
     @Test
@@ -19,7 +19,7 @@ final class ConfigurationPageTest {
         }
         assertThat(Files.exists(PAGE) ? Files.readString(PAGE) : "")
                 .as(
-                        "docs/configuration.md is out of date; to write it again: mvn test -pl"
+                        "docs/reference/configuration.md is out of date; to write it again: mvn test -pl"
                                 + " broker-node -Dtest=ConfigurationPageTest -D"
                                 + WRITE
                                 + "=true")

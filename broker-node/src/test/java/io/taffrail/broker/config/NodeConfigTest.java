@@ -480,7 +480,7 @@ final class NodeConfigTest {
                         "environment TAFFRAIL_ROLES: roles is 'boss': allowed is broker, controller,"
                                 + " or several, separated by commas; or auto",
                         "environment TAFFRAIL_FOO_BAR: there is no key 'foo.bar':"
-                                + " see docs/configuration.md for all keys",
+                                + " see docs/reference/configuration.md for all keys",
                         file + " line 2: there is no key 'node.idd': did you mean 'node.id'?",
                         file
                                 + " line 3: session.timeout.ms is 'soon': allowed is 500 to 300000"

@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Text of {@code docs/memory.md}, and the list of the limits that add up. */
+/** Text of {@code docs/reference/memory.md}, and the list of the limits that add up. */
 record MemoryPage(MemoryPlan plan) {
     /** Limit for the heap of one part of a node. */
     record Part(String name, String rule, long bytes, String atLimit) {}

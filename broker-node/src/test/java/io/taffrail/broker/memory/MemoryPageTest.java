@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class MemoryPageTest {
-    private static final Path PAGE = Path.of("..", "docs", "memory.md");
+    private static final Path PAGE = Path.of("..", "docs/reference/memory.md");
     private static final Path GENERATOR =
             Path.of("src/test/java/io/taffrail/broker/memory/MemoryPage.java");
     private static final String WRITE = "taffrail.docs.write";
@@ -26,7 +26,7 @@ class MemoryPageTest {
 
         assertThat(Files.readString(PAGE))
                 .as(
-                        "docs/memory.md is out of date; to write it again: mvn test -pl broker-node -Dtest=MemoryPageTest -D%s=true",
+                        "docs/reference/memory.md is out of date; to write it again: mvn test -pl broker-node -Dtest=MemoryPageTest -D%s=true",
                         WRITE)
                 .isEqualTo(text);
     }

@@ -44,7 +44,7 @@ class BudgetWatchTest {
 
     @Test
     void theManualListsEveryBudget() throws IOException {
-        String page = Files.readString(Path.of("..", "docs", "limits.md"));
+        String page = Files.readString(Path.of("..", "docs/reference/limits.md"));
 
         assertThat(Budget.values())
                 .allMatch(budget -> page.contains("| `" + budget.label() + "` |"));

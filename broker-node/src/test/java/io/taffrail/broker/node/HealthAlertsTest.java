@@ -90,7 +90,7 @@ class HealthAlertsTest {
 
         assertThat(rules).as("alerts for %s", kind).isNotEmpty();
         for (String rule : rules) {
-            assertThat(rule).contains("runbook: ", "manual: docs/operations.md#");
+            assertThat(rule).contains("runbook: ", "manual: docs/operate/alerts.md#");
             assertThat(tests).contains(rule.lines().findFirst().orElseThrow());
         }
         assertThat(tests).contains(OWN_METRICS.getOrDefault(kind, "kind=\"" + kind.label() + "\""));

@@ -30,7 +30,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reader of the file that docs/commands.md describes. It makes all checks that need no cluster. */
+/** Reader of the file that docs/clients/command-line.md describes. It makes all checks that need no cluster. */
 final class WantedFile {
     private WantedFile() {}
 

@@ -41,7 +41,7 @@ record Risks(List<String> obstacles, List<String> warnings) {
         for (BrokerSummary broker : cluster.brokers()) {
             if (broker.brokerId() >= firstId && !broker.safeToRemove()) {
                 obstacles.add(
-                        "node %d cannot be removed, because %s. Follow docs/cluster-size.md first"
+                        "node %d cannot be removed, because %s. Follow docs/operate/cluster-size.md first"
                                 .formatted(broker.brokerId(), broker.removalObstacle()));
             }
         }

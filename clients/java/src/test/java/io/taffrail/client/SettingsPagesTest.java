@@ -23,15 +23,15 @@ class SettingsPagesTest {
 
     @Test
     void producingListsTheSettingsOfClientAndProducer() throws Exception {
-        assertListed("producing.md", ClientSettings.of("host:9650"));
-        assertListed("producing.md", ProducerSettings.defaults());
+        assertListed("clients/java.md", ClientSettings.of("host:9650"));
+        assertListed("clients/java.md", ProducerSettings.defaults());
     }
 
     @Test
     void consumingListsTheSettingsOfAllConsumers() throws Exception {
-        assertListed("consuming.md", ConsumerSettings.defaults());
-        assertListed("consuming.md", GroupConsumerSettings.defaults());
-        assertListed("consuming.md", RetrySettings.defaults());
+        assertListed("reference/java.md", ConsumerSettings.defaults());
+        assertListed("reference/java.md", GroupConsumerSettings.defaults());
+        assertListed("reference/java.md", RetrySettings.defaults());
     }
 
     private static void assertListed(String page, Record defaults) throws Exception {

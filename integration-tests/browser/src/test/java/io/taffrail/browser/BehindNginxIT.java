@@ -55,7 +55,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the settings of docs/proxies.md in front of a secured node and its console. */
+/** Runs the settings of docs/install/proxies.md in front of a secured node and its console. */
 @Timeout(180)
 @Tag("tools")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "the proxy has an address of its own on loopback")
@@ -105,7 +105,7 @@ class BehindNginxIT {
     }
 
     private static String settingsOfTheGuide() throws IOException {
-        return io.taffrail.manual.Page.read(Path.of("../../docs/proxies.md")).blocks().stream()
+        return io.taffrail.manual.Page.read(Path.of("../../docs/install/proxies.md")).blocks().stream()
                 .filter(block -> block.language().equals("nginx"))
                 .map(block -> block.code())
                 .collect(Collectors.joining())

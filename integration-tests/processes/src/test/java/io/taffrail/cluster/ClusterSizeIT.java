@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the procedures of {@code docs/cluster-size.md} on real processes, with clients that fail
+ * Runs the procedures of {@code docs/operate/cluster-size.md} on real processes, with clients that fail
  * after five seconds without success.
  */
 @Timeout(900)

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/operations.md on its practice cluster. */
+/** Runs the commands of docs/operate/alerts.md on its practice cluster. */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("soak") // about forty starts of a node
 class OperationsGuideIT {
@@ -66,7 +66,7 @@ class OperationsGuideIT {
 
     @BeforeEach
     void startPracticeCluster() throws IOException {
-        shell = new GuideShell(Path.of("../..", "docs", "operations.md"), folder);
+        shell = new GuideShell(Path.of("../..", "docs/operate/alerts.md"), folder);
         Command.of("sh", "-c", "jq --version && curl --version").runToInstall();
         assertThat(shell.blocks()).as("blocks that the tests run").hasSameSizeAs(Block.values());
         run(Block.PRACTICE);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/security.md, while clients write and read. */
+/** Runs the commands of docs/install/security.md, while clients write and read. */
 @Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("soak") // thirteen starts of a node
 class SecurityGuideIT {
@@ -26,7 +26,7 @@ class SecurityGuideIT {
 
     @BeforeEach
     void open() throws IOException {
-        shell = new GuideShell(Path.of("../..", "docs", "security.md"), folder);
+        shell = new GuideShell(Path.of("../..", "docs/install/security.md"), folder);
         Command.of("sh", "-c", "openssl version && curl --version").runToInstall();
     }
 

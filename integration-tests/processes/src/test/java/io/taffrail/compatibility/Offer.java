@@ -71,7 +71,7 @@ final class Offer {
         return options;
     }
 
-    /** Returns the keys in the tables of {@code docs/configuration.md}. */
+    /** Returns the keys in the tables of {@code docs/reference/configuration.md}. */
     static SortedSet<String> settings(String page) {
         return page.lines()
                 .map(SETTING::matcher)

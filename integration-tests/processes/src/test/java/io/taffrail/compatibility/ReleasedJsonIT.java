@@ -72,7 +72,7 @@ class ReleasedJsonIT {
         }
     }
 
-    /** Applies the one change of an exit code that docs/compatibility.md announces. */
+    /** Applies the one change of an exit code that docs/reference/compatibility.md announces. */
     private static JsonOutput promised(JsonCase command, JsonOutput recorded) {
         return command.title().equals("dump a damaged log")
                 ? new JsonOutput(1, recorded.lines())

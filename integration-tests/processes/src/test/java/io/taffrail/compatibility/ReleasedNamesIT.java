@@ -62,7 +62,7 @@ class ReleasedNamesIT {
     /** Another test checks that the page has the keys of this build. */
     @Test
     void keepsConfigurationKeys() throws IOException {
-        String page = Files.readString(Path.of("../..", "docs", "configuration.md"));
+        String page = Files.readString(Path.of("../..", "docs/reference/configuration.md"));
         ReleasedNames.SETTINGS.requireAllIn(Offer.settings(page));
     }
 

@@ -132,16 +132,16 @@ class ReleaseFilesIT {
 
     @Test
     void theJarsRunTheirExample() throws IOException {
-        run(example("docs/producing.md", "sh").replace("\n", " --bootstrap " + bootstrap + "\n"));
+        run(example("docs/clients/java.md", "sh").replace("\n", " --bootstrap " + bootstrap + "\n"));
         Files.writeString(
                 home.resolve("Main.java"),
-                example("docs/producing.md", "java")
+                example("docs/clients/java.md", "java")
                                 .replace(
                                         "\ntry (",
                                         "class Main { public static void main(String[] args) { try (")
                         + "}}");
         assertThat(run("java -cp \"$TAFFRAIL/lib/*\" Main.java"))
-                .isEqualTo(example("docs/producing.md", "output"));
+                .isEqualTo(example("docs/clients/java.md", "output"));
     }
 
     @Test

@@ -65,8 +65,8 @@ class KubernetesIT {
                 "no Kubernetes is named: see docs/internals/testing.md#kubernetes");
         String loader = System.getProperty("kubernetes.load", "");
         assertThat(loader).as("-Dkubernetes.load, such as 'kind load image-archive'").isNotEmpty();
-        kubernetes = new Guide("kubernetes.md");
-        sizes = new Guide("cluster-size.md");
+        kubernetes = new Guide("install/kubernetes.md");
+        sizes = new Guide("operate/cluster-size.md");
         terminal = Terminal.open(folder, context);
         System.out.println(terminal.run("kubectl version; helm version --short"));
         Images.load(terminal, loader);

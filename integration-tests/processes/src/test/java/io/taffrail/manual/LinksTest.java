@@ -21,7 +21,7 @@ class LinksTest {
         List<String> files =
                 tree.files().stream().filter(file -> !file.equals(README_OF_PACKAGE)).toList();
 
-        assertThat(files).contains("README.md", "docs/api.md", "docs/internals/protocol.md");
+        assertThat(files).contains("README.md", "docs/reference/api.md", "docs/internals/protocol.md");
         assertThat(tree.brokenLinks(files)).isEmpty();
     }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of {@code docs/compaction.md}, on a disk that fails compaction at first. */
+/** Runs the commands of {@code docs/concepts/compaction.md}, on a disk that fails compaction at first. */
 @Tag("processes")
 class CompactionGuideTest {
     private static final Pattern COMMAND = Pattern.compile("(?:printf '(.*)' \\| )?taffrail (.*)");
@@ -29,7 +29,7 @@ class CompactionGuideTest {
 
     @Test
     void aTableIsCompactedAndHealthNamesWhatPreventsThat(@TempDir Path data) throws Exception {
-        List<Page.Block> blocks = Page.read(Path.of("../../docs/compaction.md")).blocks();
+        List<Page.Block> blocks = Page.read(Path.of("../../docs/concepts/compaction.md")).blocks();
         SimulatedDisk disk = new SimulatedDisk(1);
         try (SimulatedDiskNode node =
                 new SimulatedDiskNode(

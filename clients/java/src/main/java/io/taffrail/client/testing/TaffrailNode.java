@@ -36,7 +36,7 @@ public final class TaffrailNode
         this(Map.of());
     }
 
-    /** Creates a node with settings from {@code docs/configuration.md}. */
+    /** Creates a node with settings from {@code docs/reference/configuration.md}. */
     public TaffrailNode(Map<String, String> settings) {
         this(
                 Optional.ofNullable(System.getenv("TAFFRAIL"))

@@ -113,7 +113,7 @@ class CompareTest {
 
     @Test
     void chartOfTheManualShowsItsData() throws IOException {
-        Path docs = Path.of("..", "..", "docs");
+        Path docs = Path.of("..", "..", "docs", "reference");
 
         assertThat(docs.resolve("latency.svg"))
                 .hasContent(new LatencyChart(Files.readString(docs.resolve("latency.csv"))).svg());

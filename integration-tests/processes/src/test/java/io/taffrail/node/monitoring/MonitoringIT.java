@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compares the catalogue of metrics, the dashboard and the alert rules with a running node. */
 @ExtendWith(SharedNode.class)
 class MonitoringIT {
-    private static final Path CATALOGUE = Path.of("../..", "docs", "metrics.md");
+    private static final Path CATALOGUE = Path.of("../..", "docs/reference/metrics.md");
     private static final String HEADING = "## All metrics\n\n";
     private static final String SECURED = "\n### Only on a secured node\n";
     private static final String WRITE = "taffrail.docs.write";
@@ -135,12 +135,12 @@ class MonitoringIT {
     void everyAlertPointsToItsSectionOfTheManual() throws IOException {
         List<String> alerts = new ArrayList<>();
         List<String> rules = List.of(Files.readString(ALERTS).split("- alert: ", -1));
-        String page = Files.readString(Path.of("../..", "docs", "operations.md"));
+        String page = Files.readString(Path.of("../..", "docs/operate/alerts.md"));
         for (String rule : rules.subList(1, rules.size())) {
             String name = rule.lines().findFirst().orElseThrow();
             alerts.add(name);
             assertThat(rule)
-                    .contains("manual: docs/operations.md#" + name.toLowerCase(Locale.ROOT) + "\n");
+                    .contains("manual: docs/operate/alerts.md#" + name.toLowerCase(Locale.ROOT) + "\n");
             assertThat(page)
                     .contains(
                             "### "
@@ -172,7 +172,7 @@ class MonitoringIT {
         }
         assertThat(page)
                 .as(
-                        "docs/metrics.md is out of date; to write it again: mvn verify -pl"
+                        "docs/reference/metrics.md is out of date; to write it again: mvn verify -pl"
                                 + " :integration-tests -am -Dit.test=MonitoringIT -D"
                                 + WRITE
                                 + "=true")

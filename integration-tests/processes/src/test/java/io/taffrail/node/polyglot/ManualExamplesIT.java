@@ -56,10 +56,10 @@ class ManualExamplesIT {
     static List<String> pages() {
         return List.of(
                 "README.md",
-                "docs/concepts.md",
-                "docs/producing.md",
-                "docs/consuming.md",
-                "docs/stubs.md");
+                "docs/concepts/topics.md",
+                "docs/clients/java.md",
+                "docs/reference/java.md",
+                "docs/recipes/stubs.md");
     }
 
     @BeforeAll
@@ -121,7 +121,7 @@ class ManualExamplesIT {
 
                 """;
         String member =
-                blocks("docs/stubs.md").stream()
+                blocks("docs/recipes/stubs.md").stream()
                         .map(Block::code)
                         .filter(code -> code.contains("groups.Consume("))
                         .findFirst()

@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Code of {@code docs/api.md}, exactly as it is printed. */
+/** Code of {@code docs/reference/api.md}, exactly as it is printed. */
 final class PrintedCode {
-    static final Path API = Path.of("../..", "docs", "api.md");
+    static final Path API = Path.of("../..", "docs/reference/api.md");
 
     private PrintedCode() {}
 
@@ -31,7 +31,7 @@ final class PrintedCode {
         return code.replace("localhost:9650", node.api().toString());
     }
 
-    /** Creates the topic that the programs of {@code docs/api.md} use, if it does not exist. */
+    /** Creates the topic that the programs of {@code docs/reference/api.md} use, if it does not exist. */
     static void createTopicOfPrograms(NodeProcess node, Path folder) throws IOException {
         new Taffrail(folder, node.api())
                 .runHere("topic", "create", "pings", "--if-not-exists")

@@ -106,7 +106,7 @@ public abstract class QuotaTests {
                     Calls.append(channel, "measured", 6 * RECORD_BYTES);
                     return metrics().contains("taffrail_quota_delay_seconds_total{");
                 });
-        String page = Files.readString(Path.of("../..", "docs", "metrics.md"));
+        String page = Files.readString(Path.of("../..", "docs/reference/metrics.md"));
         String heading = "### Only on a secured node\n\n";
         String ofAllNodes = page.substring(0, page.indexOf(heading));
 
