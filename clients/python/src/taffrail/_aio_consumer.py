@@ -11,6 +11,7 @@ from taffrail import _checks
 from taffrail._aio_iterators import Lists, Records
 from taffrail._calls import perform_async
 from taffrail._dispatcher import Dispatcher
+from taffrail._durations import Duration
 from taffrail._feed import Feed
 from taffrail._handlers import Batches, one_by_one
 from taffrail._members import Controls
@@ -69,7 +70,7 @@ class Consumer(Reader, Controls):
             if closing := self._feed.end(loop, stays_open=stays_open):
                 await perform_async(closing)
 
-    async def poll(self, max_records: int = 500, timeout: float = 1.0) -> list[Record]:
+    async def poll(self, max_records: int = 500, timeout: Duration = 1.0) -> list[Record]:
         _checks.integer("max_records", max_records, lowest=1)
         timeout = _checks.seconds("timeout", timeout)
         async with self._loop(stays_open=True):
@@ -86,7 +87,7 @@ class Consumer(Reader, Controls):
         concurrency: int = 1,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
         """A cancellation also cancels the running handlers, whereas `stop` lets them finish."""
@@ -110,10 +111,10 @@ class Consumer(Reader, Controls):
         handler: Callable[[list[Record]], object],
         *,
         max_records: int = 500,
-        max_wait: float = 1.0,
+        max_wait: Duration = 1.0,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
         _checks.integer("max_records", max_records, lowest=1)
@@ -130,9 +131,10 @@ class Consumer(Reader, Controls):
         *,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
+        """Deprecated: use `process`, which skips no record unless you ask for that."""
         retries = self._retries("run", handler, on_failure, attempts, backoff, dead_letter)
         async with self._loop():
             await perform_async(one_by_one(self._feed, handler, retries))

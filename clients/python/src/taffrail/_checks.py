@@ -11,7 +11,7 @@ from decimal import Decimal
 
 from google.protobuf.message import Message
 
-from taffrail import _doubts
+from taffrail import _doubts, _durations
 
 _LAZY = inspect.CO_COROUTINE | inspect.CO_GENERATOR | inspect.CO_ASYNC_GENERATOR
 
@@ -21,8 +21,13 @@ def _wrong_type(name: str, expected: str, value: object) -> TypeError:
 
 
 def seconds(name: str, value: object, zero: bool = True) -> float:
+    """Returns a Duration in seconds."""
+    if isinstance(value, str):
+        if not (count := _durations.milliseconds(name, value)) and not zero:
+            raise ValueError(f"{name} must be positive, but is {value!r}")
+        return count / 1000
     if value is True or not isinstance(value, numbers.Real | Decimal):
-        raise _wrong_type(name, "a number of seconds", value)
+        raise _wrong_type(name, 'a number of seconds, or text such as "30s"', value)
     if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
         raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
     # 5000 and 30000 are usual in milliseconds. Long times in seconds are like 1800 and 86400.
@@ -32,7 +37,7 @@ def seconds(name: str, value: object, zero: bool = True) -> float:
     return float(value)
 
 
-def deadline(timeout: float | None) -> float:
+def deadline(timeout: _durations.Duration | None) -> float:
     """Returns the monotonic time at which a call's timeout ends. None never ends."""
     if timeout is None:
         return math.inf

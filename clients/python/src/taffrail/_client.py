@@ -4,13 +4,15 @@
 import contextlib
 from collections.abc import Callable, Iterator, Sequence
 from datetime import datetime
+from types import EllipsisType
 from typing import Self, Unpack
 
 import grpc
 
-from taffrail import _checks
+from taffrail import _checks, _json
 from taffrail._consumer import Consumer, Reader
 from taffrail._creation import Config
+from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
@@ -49,7 +51,7 @@ class Delivery:
     _entry: Entry  # set by `send`, because a constructor would cost a frame
     _producer: Producer
 
-    def result(self, timeout: float | None = None) -> Stored:
+    def result(self, timeout: Duration | None = None) -> Stored:
         """Waits until the record is stored. Raises TaffrailError if it has failed."""
         return run(self._producer.result(self._entry, timeout))
 
@@ -108,8 +110,9 @@ class Client:
     def send(
         self,
         topic: str,
-        value: Data | None,
+        value: Data | EllipsisType | None = ...,
         *,
+        json: object = ...,
         key: Data | None = None,
         headers: Headers | None = None,
         partition: int | None = None,
@@ -120,6 +123,8 @@ class Client:
         """Buffers a record, which is stored once and in order. Blocks while the buffer is full.
 
         Args:
+            value: Bytes, text that is stored as UTF-8, or None for a tombstone.
+            json: Object that is stored as JSON, instead of `value`.
             deliver_at: Time before which no work queue delivers the record, with a time zone.
             on_delivery: Gets the record's place and None, or None and its failure. One thread of
                 the client calls these functions, in the order of each partition. One that raises
@@ -129,6 +134,8 @@ class Client:
             TaffrailError: The topic does not exist, or the record is too large for it. If no
                 broker answers, the record is buffered, and such a failure is its result.
         """
+        if json is not ... or value is ...:
+            value = _json.value_of(value, json)
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
         if deliver_at is not None:
@@ -156,7 +163,7 @@ class Client:
         """
         return run(self._producer.append(topic, records, partition, expected_offset))
 
-    def flush(self, timeout: float | None = None) -> None:
+    def flush(self, timeout: Duration | None = None) -> None:
         """Waits for all buffered records and their callbacks.
 
         Raises:
@@ -204,13 +211,13 @@ class Client:
                     self.close()
 
     def transactional_producer(
-        self, group: str | Consumer, *, name: str = "", timeout: float = 10
+        self, group: str | Consumer, *, name: str = "", timeout: Duration = 10
     ) -> TransactionalProducer:
         """Returns a producer whose records become readable together or not at all.
 
         Args:
             group: Name of any group, or a consumer with `auto_commit=False` whose records the
-                transactions commit. That consumer then has no `commit`, `seek` and `run`.
+                transactions commit. That consumer then has no `commit`, `seek` and `process`.
             name: Name of which only one producer in the group may write. A later one takes it
                 with `fence`, or else with its first commit.
             timeout: Seconds after which the cluster aborts a commit that was interrupted.
@@ -296,7 +303,7 @@ class Client:
         """Opens a channel with the present credentials, for the stubs in `taffrail.v1`."""
         return self._session.connection.open_channel()
 
-    def close(self, timeout: float | None = None) -> None:
+    def close(self, timeout: Duration | None = None) -> None:
         """Stops all consumers, waits for their handlers, flushes, and ends all threads.
 
         Raises:

@@ -12,6 +12,7 @@ from taffrail import _checks
 from taffrail._backlog import TURN_SECONDS
 from taffrail._calls import perform
 from taffrail._dispatcher import Dispatcher
+from taffrail._durations import Duration
 from taffrail._feed import Feed
 from taffrail._handlers import Batches, one_by_one
 from taffrail._members import Controls
@@ -114,7 +115,7 @@ class Consumer(Reader, Controls):
         Reader.__init__(self, feed, producer)
         Controls.__init__(self, feed, producer)
 
-    def poll(self, max_records: int = 500, timeout: float = 1.0) -> list[Record]:
+    def poll(self, max_records: int = 500, timeout: Duration = 1.0) -> list[Record]:
         """Returns `max_records` records of all partitions, or fewer or none after `timeout`.
 
         The next poll marks them as done, but `close` does not. After `stop`, one more poll returns
@@ -146,7 +147,7 @@ class Consumer(Reader, Controls):
         concurrency: int = 1,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
         """Calls the handler with each record until `stop`, and commits the finished ones.
@@ -161,7 +162,7 @@ class Consumer(Reader, Controls):
                 last attempt, "stop" raises the error, "dead_letter" stores the record in that
                 topic, and "skip" only logs it.
             attempts: Calls for one record, by default 3. Not for "retry".
-            backoff: Seconds before the second attempt. They double each time, up to 30.
+            backoff: Time before the second attempt. It doubles each time, up to 30 s.
             dead_letter: Name of an existing topic.
         """
         _checks.integer("concurrency", concurrency, lowest=1)
@@ -181,10 +182,10 @@ class Consumer(Reader, Controls):
         handler: Callable[[list[Record]], object],
         *,
         max_records: int = 500,
-        max_wait: float = 1.0,
+        max_wait: Duration = 1.0,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
         """Calls the handler with lists of all partitions until `stop`, and commits after each.
@@ -206,12 +207,13 @@ class Consumer(Reader, Controls):
         *,
         on_failure: OnFailure | None = None,
         attempts: int | None = None,
-        backoff: float = 1.0,
+        backoff: Duration = 1.0,
         dead_letter: str | None = None,
     ) -> None:
-        """Works as `process` with one record at a time, also without `auto_commit`.
+        """Deprecated: use `process`, which skips no record unless you ask for that.
 
-        But without `on_failure` and `dead_letter`, it skips a record after its last attempt.
+        Works as `process` with one record at a time, also without `auto_commit`. But without
+        `on_failure` and `dead_letter`, it skips a record after its last attempt.
         """
         retries = self._retries("run", handler, on_failure, attempts, backoff, dead_letter)
         with self._loop():

@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import TypeAlias
 
-from taffrail import _checks, _doubts
+from taffrail import _checks, _doubts, _durations
 from taffrail._settings import Start, start_position
 from taffrail._tasks import QueueOptions
 from taffrail.v1 import admin_service_pb2 as admin
@@ -58,6 +58,8 @@ def queue_request(
     request = queues.PutQueueRequest(start=start_position(start), mode=queues.PUT_MODE_CREATE)
     _checks.field(request, "queue", queue)
     for name, value in {"topic": topic, **options}.items():
+        if name.endswith("_ms") and isinstance(value, str):
+            value = _durations.milliseconds(name, value)
         _checks.field(request.settings, name, value)
         if name not in ("ordered", "delay_ms"):
             _doubts.of_zero(name, value)

@@ -9,6 +9,7 @@ from taffrail import _checks, _doubts
 from taffrail._calls import as_steps, check_function
 from taffrail._connection import Connection
 from taffrail._consumer_stats import ConsumerStats
+from taffrail._durations import Duration
 from taffrail._feed import Feed
 from taffrail._inbox import Event
 from taffrail._outage import LOG
@@ -26,13 +27,13 @@ Starts: TypeAlias = Mapping[TopicPartition, int] | None
 
 
 class MemberOptions(TypedDict, total=False):
-    """Options of `consume`. The README describes them. Times are in seconds."""
+    """Options of `consume`. docs/reference/python.md describes them."""
 
     start: Start
     auto_commit: bool
     member_id: str
-    rejoin_timeout: float
-    release_timeout: float
+    rejoin_timeout: Duration
+    release_timeout: Duration
     on_assigned: Callable[[list[TopicPartition]], Starts | Awaitable[Starts]]
     on_revoked: Callable[[list[TopicPartition]], object]
     on_lost: Callable[[list[TopicPartition]], object]
@@ -127,8 +128,9 @@ def _topic_names(topics: Topics) -> list[str]:
 
 
 def _milliseconds(name: str, options: Mapping[str, Any]) -> int:
-    _doubts.of_zero(name, options.get(name))
     seconds = _checks.seconds(name, options.get(name, 0))
+    if name in options:
+        _doubts.of_zero(name, seconds)
     if seconds * 1000 >= 1 << 31:
         raise ValueError(f"{name} is too long: {seconds} s")
     return math.ceil(seconds * 1000)
@@ -183,7 +185,7 @@ class Controls:
         handler: object,
         on_failure: OnFailure | None,
         attempts: int | None,
-        backoff: float,
+        backoff: Duration,
         dead_letter: str | None,
     ) -> Retries:
         """Checks the arguments that all calls with a handler have."""

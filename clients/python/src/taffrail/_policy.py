@@ -7,6 +7,7 @@ from decimal import Decimal
 from typing import Literal, TypeAlias, TypeVar, get_args
 
 from taffrail import _checks
+from taffrail._durations import Duration
 
 E = TypeVar("E", bound=Exception)
 OnFailure: TypeAlias = Literal["retry", "stop", "dead_letter", "skip"]
@@ -23,16 +24,14 @@ class RetryLater(Exception):
             So does a negative time, such as that until a moment which has just passed.
     """
 
-    def __init__(self, seconds: float | None = None) -> None:
+    def __init__(self, seconds: Duration | None = None) -> None:
         if isinstance(seconds, numbers.Real | Decimal) and float(seconds) < 0:
             seconds = None
-        if seconds is not None:
-            try:
-                seconds = _checks.seconds("seconds", seconds)
-            except (TypeError, ValueError) as error:
-                raise WrongDelay(f"RetryLater: {error}") from None
-        super().__init__(seconds)
-        self.seconds = seconds
+        try:
+            self.seconds = None if seconds is None else _checks.seconds("seconds", seconds)
+        except (TypeError, ValueError) as error:
+            raise WrongDelay(f"RetryLater: {error}") from None
+        super().__init__(self.seconds)
 
 
 class Reject(Exception):
@@ -76,7 +75,7 @@ class Policy:
         cls,
         on_failure: OnFailure | None,
         attempts: int | None,
-        backoff: float,
+        backoff: Duration,
         dead_letter: str | None,
         default: OnFailure = "retry",
     ) -> "Policy":

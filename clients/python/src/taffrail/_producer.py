@@ -3,12 +3,15 @@
 
 import contextlib
 import math
+import numbers
 import operator
 from collections.abc import Callable, Iterable, Iterator
+from decimal import Decimal
 from time import monotonic, time_ns
 from typing import TypedDict
 
 from taffrail import _attempts, _checks, _errors, _seen, _tracing
+from taffrail._durations import Duration
 from taffrail._encoding import content_of
 from taffrail._entries import Batch, Entry, Extra, Gate, OnDelivery
 from taffrail._errors import TaffrailError
@@ -191,9 +194,9 @@ class Producer:
 
     # Results
 
-    def result(self, entry: Entry, timeout: float | None) -> Steps[Stored]:
-        if timeout is not None and timeout < 0:  # the rest of a deadline that has passed
-            timeout = 0
+    def result(self, entry: Entry, timeout: Duration | None) -> Steps[Stored]:
+        if isinstance(timeout, numbers.Real | Decimal) and float(timeout) < 0:
+            timeout = 0  # the rest of a deadline that has passed
         self._sender.failures.asked.add(entry)
         try:
             batch = yield from self._await(entry, _checks.deadline(timeout))
@@ -240,12 +243,13 @@ class Producer:
             if in_callback:
                 sender.reporter.is_blocked = False
 
-    def flush(self, timeout: float | None) -> Steps[None]:
+    def flush(self, timeout: Duration | None) -> Steps[None]:
         Process.require(self._forks)
         if not (yield from self.settle(_checks.deadline(timeout))):
             count = self._sender.buffered()[0]
             left = f"{count} records are still being sent" if count else "callbacks are running"
-            message = f"flush did not finish within {timeout} s: {left}"
+            limit = timeout if isinstance(timeout, str) else f"{timeout} s"
+            message = f"flush did not finish within {limit}: {left}"
             raise _errors.FlushTimeout(message, "DEADLINE_EXCEEDED", maybe_stored=True)
         self._sender.failures.raise_unseen()
 

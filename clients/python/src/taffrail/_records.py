@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
 """Records, their partitions, and their encoding in batches."""
 
+import json
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import Any, NamedTuple, TypeAlias
+from types import EllipsisType
+from typing import Any, NamedTuple, Self, TypeAlias
 
 import cramjam
 
-from taffrail import _doubts
+from taffrail import _doubts, _json
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -34,14 +36,53 @@ class Record(NamedTuple):
     append_time_ms: int
     leader_epoch: int
 
+    def json(self) -> Any:  # noqa: ANN401
+        """Returns the value as an object. Raises ValueError if it is not JSON, or a tombstone."""
+        if self.value is None:
+            raise ValueError(f"the value at {_place(self)} is not JSON: it is None, a tombstone")
+        try:
+            return json.loads(self.value)
+        except (ValueError, RecursionError) as error:
+            raise ValueError(f"the value at {_place(self)} is not JSON: {error}") from None
 
-class NewRecord(NamedTuple):
-    """Record for `append`. Text is stored as UTF-8."""
+    def header(self, name: str) -> str | None:
+        """Returns the last header with a name as text, or None. `headers` has all, as bytes."""
+        if not isinstance(name, str):
+            raise TypeError(f"name must be a str, but is of type {type(name).__name__}")
+        value = dict(self.headers).get(name)
+        try:
+            return None if value is None else value.decode()
+        except UnicodeDecodeError:
+            message = f"the header {name} at {_place(self)} is not UTF-8. Read it from `headers`"
+            raise ValueError(message) from None
 
+
+def _place(record: Record) -> str:
+    return f"topic {record.topic}, partition {record.partition}, offset {record.offset}"
+
+
+class _NewFields(NamedTuple):
     value: Data | None
     key: Data | None = None
     headers: Headers | None = None
     timestamp_ms: int | None = None
+
+
+class NewRecord(_NewFields):
+    """Record for `append`. Text is stored as UTF-8, and `json` takes the place of `value`."""
+
+    __slots__ = ()
+
+    def __new__(
+        cls,
+        value: Data | EllipsisType | None = ...,
+        key: Data | None = None,
+        headers: Headers | None = None,
+        timestamp_ms: int | None = None,
+        *,
+        json: object = ...,
+    ) -> Self:
+        return super().__new__(cls, _json.value_of(value, json), key, headers, timestamp_ms)
 
 
 class Stored(NamedTuple):
@@ -64,9 +105,9 @@ def to_bytes(data: Data | None, name: str = "key") -> bytes | None:
         return data
     if isinstance(data, bytes | bytearray | memoryview):
         return bytes(data)
+    advice = "To send it as JSON, pass it as json=" if name == "value" else "Convert it with str()"
     raise TypeError(
-        f"{name} must be bytes, str or None, but is of type {type(data).__name__}. "
-        "Encode it first, for example with str() or json.dumps()"
+        f"{name} must be bytes, str or None, but is of type {type(data).__name__}. {advice}"
     )
 
 

@@ -10,6 +10,7 @@ from typing import Any, cast
 
 from taffrail import _checks, _creation, _credentials, _doubts, _errors, _host, _profile
 from taffrail._connection import Connection
+from taffrail._durations import Duration
 from taffrail._errors import TaffrailError
 from taffrail._members import Controls, Members
 from taffrail._outage import LOG
@@ -78,7 +79,7 @@ class Session:
         self._sender.is_open = True
         self._sender.hurry()
 
-    def close(self, timeout: float | None) -> Steps[None]:
+    def close(self, timeout: Duration | None) -> Steps[None]:
         deadline = _checks.deadline(timeout)
         if self.connection.is_inherited():
             return
@@ -107,12 +108,12 @@ class Session:
 
     # Records
 
-    def writer(self, group: "str | Controls", name: str, timeout: float) -> Writer:
+    def writer(self, group: "str | Controls", name: str, timeout: Duration) -> Writer:
         self.connection.require_open()
-        _checks.seconds("timeout", timeout)
+        timeout = _checks.seconds("timeout", timeout)
         if not 0.001 <= timeout <= 900:
             raise ValueError(f"timeout must be 0.001 to 900 s, but is {timeout}")
-        terms = OpenWriterRequest(timeout_ms=int(timeout * 1000))
+        terms = OpenWriterRequest(timeout_ms=round(timeout * 1000))
         _checks.field(terms, "name", name)
         if not isinstance(group, Controls):
             _checks.text("group", group)

@@ -10,6 +10,7 @@ from datetime import datetime
 from typing import Literal, TypeAlias, TypedDict
 
 from taffrail import _checks, _doubts
+from taffrail._durations import Duration
 from taffrail._records import USUAL_TIMES_MS
 from taffrail.v1 import log_service_pb2 as log
 
@@ -24,7 +25,7 @@ _YEAR_SECONDS = 365 * 86_400
 
 
 class Options(TypedDict, total=False):
-    """Options of `connect`. The README describes them. Times are in seconds."""
+    """Options of `connect`. docs/reference/python.md describes them."""
 
     profile: str
     tls_ca: str | os.PathLike[str]
@@ -40,11 +41,11 @@ class Options(TypedDict, total=False):
     wait_for_broker: bool
     compression: Compression
     batch_bytes: int
-    linger: float
+    linger: Duration
     buffer_bytes: int
-    delivery_timeout: float
-    request_timeout: float
-    connect_timeout: float
+    delivery_timeout: Duration
+    request_timeout: Duration
+    connect_timeout: Duration
 
 
 @dataclass
@@ -77,7 +78,7 @@ class Settings:
     def warn_of_conflicts(self, given: Options) -> None:
         if self.linger >= self.delivery_timeout:
             _doubts.warn("linger", "is not below delivery_timeout, so records can fail unsent")
-        elif self.linger >= 5:
+        elif self.linger >= 5 and not isinstance(given.get("linger"), str):
             _doubts.warn(
                 "linger", "is %s, which counts as seconds, not as milliseconds", self.linger
             )

@@ -48,15 +48,15 @@ class Task(_Fields):
 
 
 class QueueOptions(TypedDict, total=False):
-    """Settings of a queue, as QueueSettings in the API describes them."""
+    """Settings of a queue, as in the API's QueueSettings. A time may be text, such as "30s"."""
 
     dead_topic: str
     ordered: bool
     max_attempts: int
-    backoff_ms: int
-    max_backoff_ms: int
-    timeout_ms: int
-    delay_ms: int
+    backoff_ms: int | str
+    max_backoff_ms: int | str
+    timeout_ms: int | str
+    delay_ms: int | str
     max_open: int
 
 

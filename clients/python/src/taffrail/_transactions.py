@@ -6,9 +6,10 @@ import secrets
 import threading
 import time
 from datetime import datetime
+from types import EllipsisType
 from typing import Any
 
-from taffrail import _checks, _errors, _tracing
+from taffrail import _checks, _errors, _json, _tracing
 from taffrail._connection import Connection, Line, Metadata
 from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
@@ -37,8 +38,9 @@ class Transaction:
     def send(
         self,
         topic: str,
-        value: Data | None,
+        value: Data | EllipsisType | None = ...,
         *,
+        json: object = ...,
         key: Data | None = None,
         headers: Headers | None = None,
         partition: int | None = None,
@@ -50,7 +52,7 @@ class Transaction:
             raise RuntimeError("the transaction has ended: send inside its `with` block")
         if deliver_at is not None:
             headers = with_due_time(headers, deliver_at)
-        record = prepare(value, key, headers, timestamp_ms)
+        record = prepare(_json.value_of(value, json), key, headers, timestamp_ms)
         entries = self._request.records
         if self._last != (topic, partition):
             _checks.text("topic", topic)

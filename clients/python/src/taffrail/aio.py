@@ -6,13 +6,15 @@ import contextlib
 import time
 from collections.abc import AsyncIterator, Callable, Generator, Sequence
 from datetime import datetime
+from types import EllipsisType
 from typing import Self, Unpack
 
 import grpc
 
-from taffrail import _attempts, _checks, _event_loop
+from taffrail import _attempts, _checks, _event_loop, _json
 from taffrail._aio_consumer import Consumer, Reader
 from taffrail._creation import Config
+from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
@@ -59,7 +61,7 @@ class Delivery:
     _entry: Entry  # set by `send`, because a constructor would cost a frame
     _producer: Producer
 
-    async def result(self, timeout: float | None = None) -> Stored:
+    async def result(self, timeout: Duration | None = None) -> Stored:
         return await run_async(self._producer.result(self._entry, timeout))
 
 
@@ -110,8 +112,9 @@ class Client:
     async def send(
         self,
         topic: str,
-        value: Data | None,
+        value: Data | EllipsisType | None = ...,
         *,
+        json: object = ...,
         key: Data | None = None,
         headers: Headers | None = None,
         partition: int | None = None,
@@ -119,10 +122,13 @@ class Client:
         deliver_at: datetime | None = None,
         on_delivery: OnDelivery | None = None,
     ) -> Delivery:
-        """Buffers a record. `on_delivery` is a plain function, and runs on this event loop.
+        """Only buffers a record. To wait until it is stored, also await `result` of the Delivery.
 
+        `on_delivery` is a plain function, and runs on this event loop.
         A call that is cancelled while the buffer is full sends nothing. Any other may have.
         """
+        if json is not ... or value is ...:
+            value = _json.value_of(value, json)
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
             on_delivery = OnLoop(on_delivery)
@@ -154,7 +160,7 @@ class Client:
     ) -> Stored:
         return await run_async(self._producer.append(topic, records, partition, expected_offset))
 
-    async def flush(self, timeout: float | None = None) -> None:
+    async def flush(self, timeout: Duration | None = None) -> None:
         await _event_loop.with_callbacks(self._producer.flush(timeout))
 
     def stats(self) -> ClientStats:
@@ -180,7 +186,7 @@ class Client:
                     await self.close()
 
     def transactional_producer(
-        self, group: str | Consumer, *, name: str = "", timeout: float = 10
+        self, group: str | Consumer, *, name: str = "", timeout: Duration = 10
     ) -> TransactionalProducer:
         return TransactionalProducer(self._session.writer(group, name, timeout))
 
@@ -251,5 +257,5 @@ class Client:
             self._token.require_free_loop()
         return self._session.connection.open_channel()
 
-    async def close(self, timeout: float | None = None) -> None:
+    async def close(self, timeout: Duration | None = None) -> None:
         await _event_loop.with_callbacks(self._session.close(timeout))

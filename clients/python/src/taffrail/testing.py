@@ -14,6 +14,7 @@ from typing import IO, Self
 
 from taffrail import _checks
 from taffrail._client import connect
+from taffrail._durations import Duration
 from taffrail._waiting import in_thread
 
 __all__ = ["Node"]
@@ -29,13 +30,15 @@ class Node:
 
     Attributes:
         bootstrap: Address for `connect`.
-        http: Address of the console and the metrics.
+        http: Address of the metrics and the health checks.
     """
 
     bootstrap: str
     http: str
 
-    def __init__(self, settings: Mapping[str, str] | None = None, *, timeout: float = 300) -> None:
+    def __init__(
+        self, settings: Mapping[str, str] | None = None, *, timeout: Duration = 300
+    ) -> None:
         """Takes settings of the node, and the seconds for its start, in which a clone is built."""
         self._arguments = ["test-node"]
         for key, value in dict(settings or {}).items():
