@@ -9,22 +9,24 @@ import io.taffrail.cli.Streams;
 import io.taffrail.manual.Page;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.workload.Deadline;
-import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of {@code docs/concepts/compaction.md}, on a disk that fails compaction at first. */
+/**
+ * Runs the commands of {@code docs/concepts/compaction.md}, on a disk that fails compaction at
+ * first.
+ */
 @Tag("processes")
 class CompactionGuideTest {
-    private static final Pattern COMMAND = Pattern.compile("(?:printf '(.*)' \\| )?taffrail (.*)");
+    private static final Pattern COMMAND = Pattern.compile("taffrail (.*)");
     private static final Pattern WORD = Pattern.compile("'[^']*'|\\S+");
 
     @Test
@@ -45,18 +47,21 @@ class CompactionGuideTest {
                     "health names the log",
                     () ->
                             run(node, "taffrail cluster health")
-                                    .contains("broker 0 cannot compact users-0"));
+                                    .contains("broker 0 cannot compact hometowns-0"));
 
             disk.refuseDescriptors(path -> false);
             Deadline.await(
                     "the problem is gone",
                     () -> !run(node, "taffrail cluster health").contains("cannot compact"));
-            assertThat(run(node, blocks.get(1).code()).strip())
-                    .isEqualTo(blocks.get(2).code().strip());
+            // The page writes with two commands, so the second one may need a later pass.
+            String table = blocks.get(2).code().strip();
+            Deadline.await(
+                    "the table is as the page shows it",
+                    () -> run(node, blocks.get(1).code()).strip().equals(table));
             assertThat(
                             run(
                                     node,
-                                    "taffrail topic alter users --config kafka.min.cleanable.dirty.ratio=50"))
+                                    "taffrail topic alter hometowns --config kafka.min.cleanable.dirty.ratio=50"))
                     .contains("must be a number from 0 to 1");
         }
     }
@@ -65,16 +70,14 @@ class CompactionGuideTest {
     private static String run(SimulatedDiskNode node, String line) {
         Matcher command = COMMAND.matcher(line.strip());
         assertThat(command.matches()).as(line).isTrue();
-        byte[] input =
-                Objects.requireNonNullElse(command.group(1), "").translateEscapes().getBytes(UTF_8);
         ByteArrayOutputStream out = new ByteArrayOutputStream();
         Main.run(
                 Streams.of(
-                        new ByteArrayInputStream(input),
+                        InputStream.nullInputStream(),
                         out,
                         new PrintStream(out, true, UTF_8),
                         false),
-                WORD.matcher(command.group(2) + " --bootstrap " + node.api())
+                WORD.matcher(command.group(1) + " --bootstrap " + node.api())
                         .results()
                         .map(word -> word.group().replace("'", ""))
                         .toArray(String[]::new));
