@@ -6,20 +6,46 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
 /**
- * Checks the commands of docs/operate/alerts.md without a cluster. {@code OperationsGuideIT} runs them.
+ * Checks the commands of the operator's pages without a cluster. {@code OperationsGuideIT} runs the
+ * {@code sh} blocks, and {@code KubernetesIT} the {@code console} blocks.
  */
 class OperationsPageTest {
-    private static final Path PAGE = Path.of("..", "docs/operate/alerts.md");
+    private static final List<String> PAGES =
+            List.of(
+                    "operate/daily.md",
+                    "operate/monitoring.md",
+                    "operate/traces.md",
+                    "operate/restart-upgrade.md",
+                    "operate/cluster-size.md",
+                    "operate/backup.md",
+                    "operate/restore.md",
+                    "operate/alerts.md",
+                    "operate/disasters.md",
+                    "reference/practice-cluster.md",
+                    "reference/recovery.md",
+                    "reference/sizing.md",
+                    "reference/tier-restore.md",
+                    "reference/traces.md");
     private static final CommandLine TAFFRAIL =
             Main.commandLine(Streams.ofProcess(), Map.of())
                     .setCaseInsensitiveEnumValuesAllowed(true);
+
+    private static String pages() throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (String page : PAGES) {
+            text.append(Files.readString(Path.of("..", "docs", page)));
+        }
+        return text.toString();
+    }
 
     private static List<String> find(String regex, String text) {
         return Pattern.compile(regex, Pattern.DOTALL)
@@ -31,27 +57,31 @@ class OperationsPageTest {
 
     @Test
     void everyCommandInAShellBlockParses() throws IOException {
+        List<String> lines = new ArrayList<>(find("```(?:sh|bash)\n(.*?)```", pages()));
+        lines.addAll(find("\n\\$ ([^\n]*)", pages()));
         String script =
-                String.join("\n", find("```sh\n(.*?)```", Files.readString(PAGE)))
+                String.join("\n", lines)
                         .replace("\\\n", "")
+                        .replace("--tier TIER", "--tier " + new UUID(1, 1))
                         .replaceAll("\"?\\$(\\{.*?}|\\w+)\"?", "1");
-        List<String> commands = find("\\btaffrail ([^;|<>#\n]*)", script);
+        List<String> commands =
+                find("(?m)(?:^ *|\\b(?:do|until) |-- |\\| )taffrail ([^;|<>#\n]*)", script);
 
         assertThat(commands)
-                .hasSizeGreaterThan(25)
+                .hasSizeGreaterThan(55)
                 .allSatisfy(command -> TAFFRAIL.parseArgs(command.split(" +", -1)));
     }
 
     @Test
     void everyCommandInTheTextExists() throws IOException {
-        String text = Files.readString(PAGE).replaceAll("(?s)```.*?```", "");
+        String text = pages().replaceAll("(?s)```.*?```", "");
         List<String> commands =
                 find(
-                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery|transaction)\\s[^`]*)`",
+                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery|transaction|group|queue|tier)\\s[a-z][^`]*)`",
                         text);
 
         assertThat(commands)
-                .hasSizeGreaterThan(15)
+                .hasSizeGreaterThan(100)
                 .allSatisfy(
                         command -> {
                             List<String> words = List.of(command.split("\\s+", -1));

@@ -29,9 +29,17 @@ final class GuideShell implements AutoCloseable {
     private final Process bash;
 
     GuideShell(Path page, Path folder) throws IOException {
+        this(List.of(page), folder);
+    }
+
+    GuideShell(List<Path> pages, Path folder) throws IOException {
+        StringBuilder joined = new StringBuilder();
+        for (Path page : pages) {
+            joined.append(Files.readString(page));
+        }
         String text =
                 Pattern.compile("\\b96[567][012]\\b")
-                        .matcher(Files.readString(page))
+                        .matcher(joined)
                         .replaceAll(port -> "" + address(port.group()).port());
         Pattern.compile("```sh\n(.*?)```", Pattern.DOTALL)
                 .matcher(text)
@@ -69,13 +77,11 @@ final class GuideShell implements AutoCloseable {
         return run(blocks.remove());
     }
 
-    /**
-     * Runs the one block that contains the text, wherever it is on the page. Returns its output.
-     */
-    String block(String text) throws IOException {
+    /** Returns the one block that contains the text, wherever it is on the pages. */
+    String block(String text) {
         List<String> found = blocks.stream().filter(block -> block.contains(text)).toList();
         assertThat(found).as("blocks with '%s'", text).hasSize(1);
-        return run(found.get(0));
+        return found.get(0);
     }
 
     /** Returns the blocks that {@link #next} has not run. */

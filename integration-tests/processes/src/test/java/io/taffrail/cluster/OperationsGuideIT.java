@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -28,30 +29,52 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/operate/alerts.md on its practice cluster. */
+/** Runs the commands of the operator's pages on their practice cluster. */
 @Timeout(value = 900, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @Tag("soak") // about forty starts of a node
 class OperationsGuideIT {
-    /** Blocks of the page in its order, each with a text that only this block contains. */
+    private static final List<Path> PAGES =
+            Stream.of(
+                            "operate/daily.md",
+                            "operate/restart-upgrade.md",
+                            "operate/backup.md",
+                            "operate/alerts.md",
+                            "operate/disasters.md",
+                            "reference/recovery.md",
+                            "reference/practice-cluster.md")
+                    .map(page -> Path.of("../..", "docs", page))
+                    .toList();
+
+    /** The {@code sh} blocks of the pages, each with a text that only this block contains. */
     private enum Block {
+        HEALTH("cluster health\n"),
+        TOPICS("topic list"),
+        LAG("group describe billing\n"),
+        QUEUES("queue list"),
+        RETENTION("retention.ms=3d"),
+        TRIM("topic trim"),
+        CHECK_RESTART("check --restart"),
+        FINALIZE("cluster finalize"),
+        BACK_UP("tar czf"),
+        RESTORE("tar xzf"),
+        SAVE_TOPIC("> billing.json"),
+        LOAD_TOPIC("create orders-copy"),
         LOOK("cluster quorum"),
         LOWER_MIN_ISR("min.insync.replicas=1"),
-        ROLL("stop $n; start $n"),
-        LOSE_DISK("replace-disk"),
+        RESET_MIN_ISR("--unset min.insync.replicas"),
+        REPLACE_DISK("replace-disk"),
         ELECT("--unclean"),
-        ACCEPT_LOSS("accept-loss"),
-        TRIM("topic trim"),
+        LIST_LOSSES("accept-loss --all --dry-run"),
+        ACCEPT_LOSS("gives these records up"),
         VERIFY("log verify"),
-        REPAIR("mv data-1/logs"),
-        LOSE_MAJORITY("lose two disks"),
         INSPECT("recovery inspect"),
         PLAN("recovery plan"),
         APPLY("recovery apply"),
         REJOIN("add-controller"),
-        BACK_UP("tar czf"),
-        RESTORE("tar xzf"),
-        SAVE_TOPIC("group describe"),
-        LOAD_TOPIC("create orders-copy"),
+        REPAIR("logs/orders-0.*"),
+        ROLL("stop $n; start $n"),
+        LOSE_DISK("lose one disk"),
+        LOSE_MAJORITY("lose two disks"),
         PRACTICE("start() {");
 
         private final String text;
@@ -66,7 +89,7 @@ class OperationsGuideIT {
 
     @BeforeEach
     void startPracticeCluster() throws IOException {
-        shell = new GuideShell(Path.of("../..", "docs/operate/alerts.md"), folder);
+        shell = new GuideShell(PAGES, folder);
         Command.of("sh", "-c", "jq --version && curl --version").runToInstall();
         assertThat(shell.blocks()).as("blocks that the tests run").hasSameSizeAs(Block.values());
         run(Block.PRACTICE);
@@ -79,24 +102,35 @@ class OperationsGuideIT {
 
     @Test
     void restartsRepairsTrimsAndCopies() throws Exception {
-        assertThat(run(Block.LOOK)).doesNotContain("not healthy").containsPattern("data-1 +online");
+        assertThat(run(Block.LOOK)).doesNotContain("not healthy").containsPattern("data-0 +online");
+        assertThat(run(Block.HEALTH)).contains("healthy: brokers 3");
+        assertThat(run(Block.TOPICS)).containsPattern("orders +3 ");
+        assertThat(run(Block.LAG)).containsPattern("orders +0 +400 +600 ");
+        run(Block.QUEUES);
+        assertThat(run(Block.FINALIZE)).contains("nothing to do");
         run(Block.LOWER_MIN_ISR);
+        run(Block.RESET_MIN_ISR);
         try (Workload workload =
                 Workload.begin(
                         settings(),
                         id -> folder.resolve("data-" + id),
                         FaultyCluster.topic("steady", 3, 0))) {
             workload.awaitProgress();
+            run(Block.CHECK_RESTART);
             run(Block.ROLL);
             assertThat(workload.judge()).isEmpty();
             assertThat(workload.failures()).isEmpty();
         }
 
         run(Block.TRIM);
+        run(Block.RETENTION);
         assertThat(read("orders", 0)).isEqualTo(numbers(101, 1000));
-        run(Block.VERIFY);
-        assertThat(run(Block.ACCEPT_LOSS)).contains("partitions with a loss: 0");
-        run(Block.REPAIR);
+        runOn("1", Block.VERIFY);
+        assertThat(run(Block.LIST_LOSSES) + run(Block.ACCEPT_LOSS))
+                .contains("partitions with a loss: 0");
+        shell.run("stop 1");
+        runOn("1", Block.REPAIR);
+        shell.run("start 1; ready 1");
         assertThat(lines("taffrail log cat data-1/logs/orders-0.*"))
                 .endsWith("1000")
                 .contains("101");
@@ -115,7 +149,10 @@ class OperationsGuideIT {
         create("events", 2);
         write("events", 1, 10);
 
-        assertThat(run(Block.LOSE_DISK)).contains("have no leader: events-0", "has the vote");
+        run(Block.LOSE_DISK);
+        shell.run("start 2");
+        assertThat(run(Block.REPLACE_DISK)).contains("have no leader: events-0", "has the vote");
+        shell.run("ready 2");
         run(Block.ELECT);
 
         write("events", 11, 20);
@@ -126,10 +163,12 @@ class OperationsGuideIT {
 
     @Test
     void restoresAColdCopyOnTheSameAddressesAndOnOthers() throws Exception {
-        run(Block.BACK_UP);
+        shell.run("stop 0 1 2");
+        runOn("0 1 2", Block.BACK_UP);
+        shell.run("start 0 1 2; ready 0 1 2");
         shell.run("taffrail topic delete orders");
 
-        run(Block.RESTORE);
+        restore();
         assertThat(recover()).doesNotContain("FINDING", "without a report");
         assertAsAtTheBackup();
         assertThat(taffrail("topic describe orders", ""))
@@ -137,8 +176,9 @@ class OperationsGuideIT {
         String firstId = clusterId();
 
         shell.run(
-                "rm -r reports replaced-*; api=(%s) raft=(%s)".formatted(freePorts(), freePorts()));
-        run(Block.RESTORE);
+                "rm -r reports data-*.replaced; api=(%s) raft=(%s)"
+                        .formatted(freePorts(), freePorts()));
+        restore();
         recover();
         assertAsAtTheBackup();
         assertThat(clusterId()).isNotEqualTo(firstId);
@@ -163,7 +203,7 @@ class OperationsGuideIT {
         }
         write("ledger", 301, 400);
 
-        run(Block.RESTORE);
+        restore();
         recover();
 
         write("ledger", 301, 310);
@@ -174,12 +214,14 @@ class OperationsGuideIT {
     @Test
     void recoversFromTheOnlyNodeThatIsLeft() throws Exception {
         run(Block.LOSE_MAJORITY);
+        shell.run("left=0 options=''");
 
         assertThat(recover())
                 .contains("Brokers without a report: 1-2")
                 .containsPattern("orders +0-2 +may lack records");
 
         assertAsAtTheBackup();
+        run(Block.CHECK_RESTART);
         run(Block.ROLL);
     }
 
@@ -205,11 +247,11 @@ class OperationsGuideIT {
         int epochBefore = leaderEpoch("ledger");
         shell.run("kill -9 ${pid[1]} ${pid[2]} ${pid[3]}; stop 1 2 3; left='3 0' options=''");
 
-        run(Block.INSPECT);
-        assertThat(run(Block.PLAN))
+        runOn("$left", Block.INSPECT);
+        assertThat(plan())
                 .contains("node 0 has the newest copy")
                 .containsPattern("late +0 +unknown topic");
-        run(Block.APPLY);
+        runOn("$left", Block.APPLY);
 
         // Both lost controllers come back. They are a majority of the former cluster.
         shell.run("start 0; " + startBroker + "; until taffrail cluster quorum; do sleep 1; done");
@@ -222,7 +264,7 @@ class OperationsGuideIT {
         }
 
         shell.run("stop 0; rm -r data-1 data-2");
-        run(Block.REJOIN);
+        rejoin();
         shell.run("ready 3");
         write("ledger", 301, 400);
         write("late", 101, 200);
@@ -239,15 +281,41 @@ class OperationsGuideIT {
 
     /** Runs the steps of the recovery, and returns the plan. */
     private String recover() throws IOException {
-        run(Block.INSPECT);
-        String plan = run(Block.PLAN);
-        run(Block.APPLY);
-        run(Block.REJOIN);
+        runOn("$left", Block.INSPECT);
+        String plan = plan();
+        runOn("$left", Block.APPLY);
+        rejoin();
         return plan;
     }
 
+    private void restore() throws IOException {
+        shell.run("stop 0 1 2; left='0 1 2'");
+        runOn("$left", Block.RESTORE);
+    }
+
+    /** Tries the nodes that are left, until the one with the newest log makes the plan. */
+    private String plan() throws IOException {
+        return shell.run(
+                "for n in $left; do data=data-$n; { %s} && break; done"
+                        .formatted(shell.block(Block.PLAN.text)));
+    }
+
+    private void rejoin() throws IOException {
+        shell.run("start 0 1 2");
+        run(Block.REJOIN);
+        shell.run("ready 0 1 2");
+    }
+
     private String run(Block block) throws IOException {
-        return shell.block(block.text);
+        return shell.run(shell.block(block.text));
+    }
+
+    /**
+     * Runs a block once for each node, with the variables that the pages ask the operator to set.
+     */
+    private void runOn(String nodes, Block block) throws IOException {
+        shell.run(
+                "for n in %s; do data=data-$n; %s done".formatted(nodes, shell.block(block.text)));
     }
 
     private void awaitHealthy() throws IOException {

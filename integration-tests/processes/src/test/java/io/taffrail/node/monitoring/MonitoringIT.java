@@ -140,7 +140,10 @@ class MonitoringIT {
             String name = rule.lines().findFirst().orElseThrow();
             alerts.add(name);
             assertThat(rule)
-                    .contains("manual: docs/operate/alerts.md#" + name.toLowerCase(Locale.ROOT) + "\n");
+                    .contains(
+                            "manual: docs/operate/alerts.md#"
+                                    + name.toLowerCase(Locale.ROOT)
+                                    + "\n");
             assertThat(page)
                     .contains(
                             "### "
