@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.coordinator;
 
+import static io.taffrail.kafka.coordinator.LeaseKeeper.nowMs;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
-import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
-import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
 import io.taffrail.kafka.group.ChosenProtocol;
 import io.taffrail.kafka.group.ClassicGroup;
 import io.taffrail.kafka.group.GroupView;
@@ -23,57 +20,27 @@ import io.taffrail.kafka.group.JoinAnswer;
 import io.taffrail.kafka.group.SyncAnswer;
 import io.taffrail.kafka.group.Terms;
 import io.taffrail.kafka.group.Verdict;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
-import io.taffrail.model.PlainText;
-import io.taffrail.model.RefusedException;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Coordinator of the groups whose members join at this gateway. It holds the cluster's lease of
- * each group while that has members, so two gateways never both commit for it. The members are
- * stored with the lease, so they outlast a gateway. Thread-safe; all state belongs to one thread,
- * which also completes the futures.
+ * Coordinator of the groups whose members join at this gateway: runs the members' requests on the
+ * groups that {@link LeaseKeeper} holds. Thread-safe; all state belongs to one thread, which also
+ * completes the futures.
  */
 public final class Coordinator {
-    private static final Logger LOG = LoggerFactory.getLogger(Coordinator.class);
-    private static final int TICK_MS = 100;
-    private static final int RETRY_MS = 250;
-
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
 
-    private final Leases leases;
-    private final long maxBytes;
-
+    private final LeaseKeeper keeper;
     private final ScheduledExecutorService thread;
-    private final Map<String, HostedGroup> groups = new HashMap<>();
-
-    /**
-     * Releases in flight. A new lease waits for them, or it would inherit members that have left.
-     */
-    private final Map<String, CompletableFuture<Void>> releases = new HashMap<>();
-
-    /** Memory of all groups at the last tick, plus what has arrived since. */
-    private long bytes;
-
-    private boolean stopped;
-    private volatile double use;
-    private volatile int groupCount;
-    private volatile int memberCount;
 
     /**
      * Creates a coordinator that has not started.
@@ -86,181 +53,51 @@ public final class Coordinator {
             long maxBytes,
             Function<GroupView, List<LeasedMember>> report,
             ScheduledExecutorService thread) {
-        this.leases = new Leases(holder, report);
-        this.maxBytes = maxBytes;
-
+        this.keeper = new LeaseKeeper(new Leases(holder, report), maxBytes, thread);
         this.thread = thread;
     }
 
     public void start() {
-        var unused =
-                thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
+        keeper.start();
     }
 
     /** Returns the used part of the memory for groups, as of the last tick. */
     public double use() {
-        return use;
+        return keeper.use();
     }
 
     public int groupCount() {
-        return groupCount;
+        return keeper.groupCount();
     }
 
     public int memberCount() {
-        return memberCount;
+        return keeper.memberCount();
     }
 
     private <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> step) {
-        return CompletableFuture.completedFuture(step).thenComposeAsync(Supplier::get, thread);
-    }
-
-    private static long nowMs() {
-        return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+        return completedFuture(step).thenComposeAsync(Supplier::get, thread);
     }
 
     public CompletableFuture<JoinAnswer> join(
             Caller caller, String groupId, Identity sender, Terms terms) {
         return run(
                 () -> {
-                    requireRoom(
+                    keeper.requireRoom(
                             terms.bytes()
                                     + groupId.length()
                                     + sender.instanceId().orElse("").length());
-                    return admitAndJoin(caller.on(thread), groupId, sender, terms);
+                    return keeper.admit(caller.on(thread), groupId)
+                            .thenCompose(group -> joinAdmitted(group, sender, terms));
                 });
     }
 
-    private void requireRoom(long more) {
-        if (bytes + more > maxBytes) {
-            throw new CompletionException(
-                    new RefusedException(
-                            LogFailure.of(
-                                    LogError.OVERLOADED,
-                                    "the gateway has no room for more members")));
-        }
-        bytes += more;
-    }
-
-    /**
-     * Joins once the group has a lease, and a broker has accepted the caller's principal for it.
-     */
-    private CompletableFuture<JoinAnswer> admitAndJoin(
-            Caller caller, String groupId, Identity sender, Terms terms) {
-        HostedGroup group = groups.get(groupId);
-        if (stopped) {
+    private static CompletableFuture<JoinAnswer> joinAdmitted(
+            Optional<HostedGroup> group, Identity sender, Terms terms) {
+        if (group.isEmpty()) {
             return completedFuture(JoinAnswer.refusal(Verdict.NOT_COORDINATOR, sender.memberId()));
         }
-        if (group != null && group.lease == 0) {
-            return group.asked.thenComposeAsync(
-                    done -> admitAndJoin(caller, groupId, sender, terms), thread);
-        }
-        if (group != null
-                && group.admitted.containsKey(caller.principal())
-                && nowMs() < group.leaseEndMs) {
-            return joinAdmitted(group, caller, sender, terms);
-        }
-        HostedGroup hosted = groups.computeIfAbsent(groupId, HostedGroup::new);
-        return take(hosted, caller)
-                .thenCompose(done -> joinAdmitted(hosted, caller, sender, terms));
-    }
-
-    /** Takes or renews the lease in a caller's name, which admits its principal. */
-    private CompletableFuture<Void> take(HostedGroup group, Caller caller) {
-        return releases.getOrDefault(group.id, completedFuture(null))
-                .thenCompose(released -> leases.take(group, caller, nowMs()))
-                .thenAccept(
-                        former -> {
-                            group.admitted.put(caller.principal(), caller);
-                            former.filter(any -> bytes < maxBytes)
-                                    .ifPresent(
-                                            view -> {
-                                                group.members.restore(nowMs(), view);
-                                                bytes += group.members.bytes();
-                                            });
-                        })
-                .whenComplete(
-                        (done, thrown) -> {
-                            if (group.lease == 0) {
-                                groups.remove(group.id, group);
-                            }
-                            group.asked.complete(null);
-                        });
-    }
-
-    /**
-     * Completes with NONE if this gateway may answer for a group's members. Takes a group that
-     * another one has left, or that this one had before a crash.
-     */
-    private CompletableFuture<Verdict> locate(Caller caller, String groupId) {
-        HostedGroup group = groups.get(groupId);
-        if (stopped) {
-            return completedFuture(Verdict.NOT_COORDINATOR);
-        }
-        if (group == null) {
-            return Groups.describe(caller, groupId)
-                    .thenCompose(
-                            found ->
-                                    locate(
-                                            caller,
-                                            groupId,
-                                            found.orElse(DescribeGroupResponse.getDefaultInstance())
-                                                    .getGroup()))
-                    .exceptionally(thrown -> verdictOf(Failures.of(thrown)));
-        }
-        if (group.lease == 0) {
-            return group.asked.thenComposeAsync(done -> locate(caller, groupId), thread);
-        }
-        // The members are kept, because a cluster that restarts keeps the lease too.
-        return completedFuture(
-                nowMs() < group.leaseEndMs ? Verdict.NONE : Verdict.COORDINATOR_NOT_AVAILABLE);
-    }
-
-    private CompletableFuture<Verdict> locate(Caller caller, String groupId, GroupSummary stored) {
-        if (stopped || groups.containsKey(groupId)) {
-            return locate(caller, groupId);
-        }
-        if (stored.getLeaseHandedOver() || stored.getLeaseHolder().equals(leases.holder())) {
-            return take(groups.computeIfAbsent(groupId, HostedGroup::new), caller)
-                    .thenCompose(done -> locate(caller, groupId));
-        }
-        return completedFuture(
-                stored.getLeaseHolder().isEmpty() ? Verdict.NONE : Verdict.NOT_COORDINATOR);
-    }
-
-    private static Verdict verdictOf(LogFailure failure) {
-        return switch (failure.error()) {
-            case ACCESS_DENIED -> Verdict.GROUP_AUTHORIZATION_FAILED;
-            case INVALID_ARGUMENT -> Verdict.INVALID_GROUP_ID;
-            case MEMBER_EXISTS -> Verdict.NOT_COORDINATOR;
-            default -> Verdict.COORDINATOR_NOT_AVAILABLE;
-        };
-    }
-
-    /** Runs a member's request if this gateway answers for its group. */
-    private <T> CompletableFuture<T> ifHere(
-            Caller caller,
-            String groupId,
-            Function<Verdict, T> refusal,
-            Supplier<CompletableFuture<T>> step) {
-        return run(
-                () ->
-                        locate(caller.on(thread), groupId)
-                                .thenCompose(
-                                        verdict ->
-                                                verdict == Verdict.NONE
-                                                        ? step.get()
-                                                        : completedFuture(refusal.apply(verdict))));
-    }
-
-    private CompletableFuture<JoinAnswer> joinAdmitted(
-            HostedGroup group, Caller caller, Identity sender, Terms terms) {
         CompletableFuture<JoinAnswer> answer = new CompletableFuture<>();
-        if (groups.get(group.id) != group) {
-            answer.complete(JoinAnswer.refusal(Verdict.NOT_COORDINATOR, sender.memberId()));
-        } else {
-            group.admitted.put(caller.principal(), caller);
-            group.members.join(nowMs(), sender, terms, newId(terms), answer::complete);
-        }
+        group.get().members.join(nowMs(), sender, terms, newId(terms), answer::complete);
         return answer;
     }
 
@@ -273,19 +110,38 @@ public final class Coordinator {
                 + UUID.randomUUID();
     }
 
+    /** Changes to the coordinator's thread, and then does {@link #ifHere}. */
+    private <T> CompletableFuture<T> runIfHere(
+            Caller caller,
+            String groupId,
+            Function<Verdict, T> refusal,
+            Supplier<CompletableFuture<T>> step) {
+        return run(() -> ifHere(caller, groupId, refusal, step));
+    }
+
+    /** Runs a member's request if this gateway answers for its group. */
+    private <T> CompletableFuture<T> ifHere(
+            Caller caller,
+            String groupId,
+            Function<Verdict, T> refusal,
+            Supplier<CompletableFuture<T>> step) {
+        return keeper.locate(caller.on(thread), groupId)
+                .thenCompose(
+                        verdict ->
+                                verdict == Verdict.NONE
+                                        ? step.get()
+                                        : completedFuture(refusal.apply(verdict)));
+    }
+
     /**
      * Returns the members of a group, and notes the caller, whose token may be newer. A group that
      * is not here has none.
      */
     private ClassicGroup membersOf(String groupId, Caller caller, Identity sender) {
-        HostedGroup group = groups.get(groupId);
-        if (group == null) {
-            return new ClassicGroup();
-        }
-        if (group.members.has(sender)) {
-            group.admitted.put(caller.principal(), caller.on(thread));
-        }
-        return group.members;
+        Optional<HostedGroup> group = keeper.find(groupId);
+        group.filter(found -> found.members.has(sender))
+                .ifPresent(found -> found.admitted.put(caller.principal(), caller.on(thread)));
+        return group.map(found -> found.members).orElseGet(ClassicGroup::new);
     }
 
     public CompletableFuture<SyncAnswer> sync(
@@ -295,12 +151,13 @@ public final class Coordinator {
             int generation,
             ChosenProtocol protocol,
             Map<String, ByteString> assignments) {
-        return ifHere(
+        return runIfHere(
                 caller,
                 groupId,
                 SyncAnswer::refusal,
                 () -> {
-                    requireRoom(assignments.values().stream().mapToLong(ByteString::size).sum());
+                    keeper.requireRoom(
+                            assignments.values().stream().mapToLong(ByteString::size).sum());
                     CompletableFuture<SyncAnswer> answer = new CompletableFuture<>();
                     membersOf(groupId, caller, sender)
                             .sync(
@@ -310,7 +167,7 @@ public final class Coordinator {
                                     protocol,
                                     assignments,
                                     answer::complete);
-                    HostedGroup group = groups.get(groupId);
+                    Optional<HostedGroup> group = keeper.find(groupId);
                     return answer.thenComposeAsync(
                             given -> onceStored(group, caller, given), thread);
                 });
@@ -318,15 +175,16 @@ public final class Coordinator {
 
     /** Withholds an assignment until no later holder can continue with an earlier one. */
     private CompletableFuture<SyncAnswer> onceStored(
-            HostedGroup group, Caller caller, SyncAnswer answer) {
+            Optional<HostedGroup> group, Caller caller, SyncAnswer answer) {
         return answer.verdict() == Verdict.NONE
-                ? leases.store(group, caller.on(thread)).thenApply(done -> answer)
+                ? keeper.storeMembers(group.orElseThrow(), caller.on(thread))
+                        .thenApply(done -> answer)
                 : completedFuture(answer);
     }
 
     public CompletableFuture<Verdict> heartbeat(
             Caller caller, String groupId, Identity sender, int generation) {
-        return ifHere(
+        return runIfHere(
                 caller,
                 groupId,
                 verdict -> verdict,
@@ -342,7 +200,7 @@ public final class Coordinator {
      */
     public CompletableFuture<List<Verdict>> leave(
             Caller caller, String groupId, List<Identity> senders) {
-        return ifHere(
+        return runIfHere(
                 caller,
                 groupId,
                 verdict -> Collections.nCopies(senders.size(), verdict),
@@ -354,10 +212,7 @@ public final class Coordinator {
                                                     membersOf(groupId, caller, sender)
                                                             .leave(nowMs(), sender))
                                     .toList();
-                    HostedGroup group = groups.get(groupId);
-                    return group != null && group.lease != 0 && group.members.isUnused()
-                            ? release(group).thenApply(done -> verdicts)
-                            : CompletableFuture.completedFuture(verdicts);
+                    return keeper.releaseIfUnused(groupId).thenApply(done -> verdicts);
                 });
     }
 
@@ -373,23 +228,10 @@ public final class Coordinator {
             return run(step);
         }
         Function<Verdict, Committed> refusal = verdict -> new Committed(verdict, List.of());
-        return run(() -> awaitRenewal(groupId))
-                .thenCompose(done -> ifHere(caller, groupId, refusal, step));
-    }
-
-    /**
-     * Completes once a lapsed lease is renewed or lost, as after a pause of this process. Clients
-     * retry a refused commit only briefly, and then give the error to the application.
-     */
-    private CompletableFuture<Void> awaitRenewal(String groupId) {
-        HostedGroup group = groups.get(groupId);
-        if (stopped || group == null || !group.holdsBackCommits(nowMs())) {
-            return completedFuture(null);
-        }
-        return completedFuture(groupId)
-                .thenComposeAsync(
-                        this::awaitRenewal,
-                        CompletableFuture.delayedExecutor(TICK_MS, TimeUnit.MILLISECONDS, thread));
+        return run(
+                () ->
+                        keeper.awaitRenewal(groupId)
+                                .thenCompose(done -> ifHere(caller, groupId, refusal, step)));
     }
 
     private CompletableFuture<Committed> store(
@@ -400,26 +242,25 @@ public final class Coordinator {
             List<GroupPosition> positions) {
         Verdict verdict = membersOf(groupId, caller, sender).mayCommit(nowMs(), sender, generation);
         if (verdict != Verdict.NONE || positions.isEmpty()) {
-            return CompletableFuture.completedFuture(new Committed(verdict, List.of()));
+            return completedFuture(new Committed(verdict, List.of()));
         }
-        HostedGroup group = groups.get(groupId);
         CommitRequest request =
                 CommitRequest.newBuilder()
                         .setGroupId(groupId)
-                        .setLease(group == null ? 0 : group.lease)
+                        .setLease(leaseOf(groupId))
                         .setAllowRewind(true)
                         .setVerbatim(true)
                         .addAllPositions(positions)
                         .build();
         CompletableFuture<CommitResponse> answered =
                 caller.on(thread).callPatiently(GroupServiceGrpc.getCommitMethod(), request);
-        if (group != null) {
-            group.commits =
-                    CompletableFuture.allOf(
-                            group.commits, answered.handle((response, thrown) -> null));
-        }
+        keeper.find(groupId).ifPresent(group -> group.noteCommit(answered));
         return answered.thenApply(
                 response -> new Committed(Verdict.NONE, response.getResultsList()));
+    }
+
+    private long leaseOf(String groupId) {
+        return keeper.find(groupId).map(group -> group.lease).orElse(0L);
     }
 
     /** Deletes positions, under the group's lease if it has one here. */
@@ -434,11 +275,7 @@ public final class Coordinator {
                 () ->
                         caller.callPatiently(
                                 GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
-                                request.setLease(
-                                                groups.containsKey(groupId)
-                                                        ? groups.get(groupId).lease
-                                                        : 0)
-                                        .build()));
+                                request.setLease(leaseOf(groupId)).build()));
     }
 
     /**
@@ -448,115 +285,19 @@ public final class Coordinator {
     public CompletableFuture<Void> afterCommits(String groupId) {
         return run(
                 () ->
-                        groups.containsKey(groupId)
-                                ? CompletableFuture.allOf(groups.get(groupId).commits)
-                                : CompletableFuture.completedFuture(null));
+                        keeper.find(groupId)
+                                .map(group -> CompletableFuture.allOf(group.commits))
+                                .orElseGet(() -> completedFuture(null)));
     }
 
     /** Returns the state of a group, if this gateway coordinates it. */
     public CompletableFuture<Optional<GroupView>> describe(String groupId) {
         return CompletableFuture.supplyAsync(
-                () -> Optional.ofNullable(groups.get(groupId)).map(group -> group.members.view()),
-                thread);
-    }
-
-    private void tick() {
-        bytes = 0;
-        for (HostedGroup group : List.copyOf(groups.values())) {
-            try {
-                bytes += group.members.bytes();
-                if (group.lease != 0) {
-                    tick(group, nowMs());
-                }
-            } catch (RuntimeException e) { // would end the timer of all groups
-                LOG.error(
-                        "group {} has failed; its members will join again",
-                        PlainText.line(group.id),
-                        e);
-                dissolve(group);
-            }
-        }
-        use = (double) bytes / maxBytes;
-        groupCount = groups.size();
-        memberCount = groups.values().stream().mapToInt(group -> group.members.size()).sum();
-    }
-
-    private void tick(HostedGroup group, long nowMs) {
-        int sizeBefore = group.members.size();
-        group.members.tick(nowMs);
-        if (nowMs >= group.leaseEndMs && group.members.size() < sizeBefore) {
-            // Their heartbeats were refused, so they continue from the stored state.
-            dissolve(group);
-        } else if (group.members.isUnused()) {
-            var unused = release(group);
-        } else if (!group.renewing
-                && (nowMs >= group.renewalMs || group.members.state() != group.reported)) {
-            renew(group);
-        }
-    }
-
-    private void renew(HostedGroup group) {
-        Caller caller = group.nextCaller();
-        group.renewing = true;
-        group.renewalMs = nowMs() + RETRY_MS;
-        var unused =
-                leases.renew(group, caller, nowMs())
-                        .whenComplete(
-                                (done, thrown) -> {
-                                    group.renewing = false;
-                                    if (thrown != null) {
-                                        renewalFailed(group, caller, Failures.of(thrown));
-                                    }
-                                });
-    }
-
-    private void renewalFailed(HostedGroup group, Caller caller, LogFailure failure) {
-        switch (failure.error()) {
-            case GRANT_LOST, MEMBER_EXISTS, WRONG_GROUP_KIND -> {
-                if (groups.get(group.id) == group) {
-                    LOG.warn(
-                            "the lease of group {} could not be renewed in time; its members will look for their coordinator again",
-                            PlainText.line(group.id));
-                }
-                dissolve(group);
-            }
-            case ACCESS_DENIED -> {
-                group.members.dismiss(nowMs(), caller.principal());
-                group.admitted.remove(caller.principal());
-                if (group.admitted.isEmpty()) {
-                    dissolve(group);
-                }
-            }
-            default -> {} // tried again until a session has ended
-        }
-    }
-
-    private void dissolve(HostedGroup group) {
-        groups.remove(group.id, group);
-        group.members.dissolve();
-    }
-
-    private CompletableFuture<Void> release(HostedGroup group) {
-        dissolve(group);
-        CompletableFuture<Void> released = leases.release(group);
-        releases.put(group.id, released);
-        return released.thenRun(() -> releases.remove(group.id, released));
+                () -> keeper.find(groupId).map(group -> group.members.view()), thread);
     }
 
     /** Leaves all groups to other gateways, and takes no more. */
     public CompletableFuture<Void> handOver() {
-        return run(
-                () -> {
-                    stopped = true;
-                    return CompletableFuture.allOf(
-                            List.copyOf(groups.values()).stream()
-                                    .map(this::handOver)
-                                    .toArray(CompletableFuture<?>[]::new));
-                });
-    }
-
-    private CompletableFuture<Void> handOver(HostedGroup group) {
-        return group.asked.thenCompose(
-                done -> group.lease == 0 ? completedFuture(null) : release(group));
+        return run(keeper::handOver);
     }
 }

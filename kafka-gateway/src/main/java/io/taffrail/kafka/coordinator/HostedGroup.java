@@ -45,6 +45,11 @@ final class HostedGroup {
         this.id = id;
     }
 
+    /** Adds a commit to those in flight. */
+    void noteCommit(CompletableFuture<?> answered) {
+        commits = CompletableFuture.allOf(commits, answered.handle((response, thrown) -> null));
+    }
+
     /**
      * Returns whether commits wait for the renewal of a lease that has lapsed. They share one
      * deadline, because a member's heartbeats queue behind each of them.
