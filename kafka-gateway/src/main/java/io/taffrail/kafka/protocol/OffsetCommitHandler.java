@@ -6,6 +6,7 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.coordinator.Coordinator;
 import io.taffrail.kafka.group.Verdict;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,8 +66,8 @@ final class OffsetCommitHandler {
                                 pending.get(i)
                                         .setErrorCode(
                                                 thrown == null
-                                                        ? code(committed, i)
-                                                        : code(Failures.of(thrown)));
+                                                        ? code(committed, i, call)
+                                                        : code(Failures.of(thrown), call));
                             }
                             return response;
                         });
@@ -96,16 +97,19 @@ final class OffsetCommitHandler {
                 : Errors.NONE;
     }
 
-    private static short code(Coordinator.Committed committed, int index) {
+    private static short code(Coordinator.Committed committed, int index, Call call) {
         if (committed.verdict() != Verdict.NONE) {
             return KafkaErrors.ofCommit(committed.verdict()).code();
         }
         return committed.results().get(index).getCode() == 0
                 ? 0
-                : code(Failures.of(committed.results().get(index)));
+                : code(Failures.of(committed.results().get(index)), call);
     }
 
-    private static short code(LogFailure failure) {
+    private static short code(LogFailure failure, Call call) {
+        if (failure.error() == LogError.BAD_CREDENTIALS) {
+            return refuseToken(call).code();
+        }
         if (failure.field().orElse("").endsWith("position.offset")) {
             return Errors.OFFSET_OUT_OF_RANGE.code(); // a negative one, below feature level 4
         }
@@ -115,5 +119,17 @@ final class OffsetCommitHandler {
                     Errors.OFFSET_OUT_OF_RANGE.code(); // an epoch that the partition never had
             default -> KafkaErrors.ofGroup(failure).code();
         };
+    }
+
+    /**
+     * Lets the client repeat its commit at the same coordinator, after it has signed in again. No
+     * error code asks for that, so the connection ends, as Kafka's does when a session has expired
+     * (KIP-368). A client without a valid token then fails with the broker's reason.
+     */
+    private static Errors refuseToken(Call call) {
+        if (call.session.services.requiresSasl()) { // otherwise the token is the gateway's own
+            call.closeAfterResponse();
+        }
+        return Errors.COORDINATOR_LOAD_IN_PROGRESS;
     }
 }
