@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class ServiceUnitTest {
     @Test
     void theNodeMayWriteTheAuditFileOfTheGuide() throws IOException {
-        assertThat(Files.readString(Path.of("../../docs/install/security.md")))
+        assertThat(Files.readString(Path.of("../../docs/reference/security.md")))
                 .contains("`/var/log/taffrail/audit.log`");
         assertThat(Files.readAllLines(Path.of("../../dist/src/main/package/conf/taffrail.service")))
                 .contains("LogsDirectory=taffrail");

@@ -10,14 +10,21 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Commands of a page: its blocks for {@code sh}, and its lines that begin with {@code $}. Only the
- * names of the registry and of the new version are replaced.
+ * Commands of pages: their blocks for {@code sh}, and their lines that begin with {@code $}. Only
+ * the names of the registry and of the new version are replaced.
  */
 final class Guide {
     private final Set<String> commands = new LinkedHashSet<>();
     private final Set<String> unused = new LinkedHashSet<>();
 
-    Guide(String page) throws IOException {
+    Guide(String... pages) throws IOException {
+        for (String page : pages) {
+            read(page);
+        }
+        unused.addAll(commands);
+    }
+
+    private void read(String page) throws IOException {
         for (Page.Block block : Page.read(Terminal.ROOT.resolve("docs").resolve(page)).blocks()) {
             if (block.language().equals("sh")) {
                 commands.add(block.code());
@@ -29,7 +36,6 @@ final class Guide {
                         .forEach(line -> commands.add(line.substring(2) + "\n"));
             }
         }
-        unused.addAll(commands);
     }
 
     /** Returns the one command that contains a text. A line break marks the end of a line. */

@@ -65,7 +65,7 @@ class KubernetesIT {
                 "no Kubernetes is named: see docs/internals/testing.md#kubernetes");
         String loader = System.getProperty("kubernetes.load", "");
         assertThat(loader).as("-Dkubernetes.load, such as 'kind load image-archive'").isNotEmpty();
-        kubernetes = new Guide("install/kubernetes.md");
+        kubernetes = new Guide("install/kubernetes.md", "reference/helm-chart.md");
         sizes = new Guide("operate/cluster-size.md");
         terminal = Terminal.open(folder, context);
         System.out.println(terminal.run("kubectl version; helm version --short"));
@@ -92,7 +92,7 @@ class KubernetesIT {
     }
 
     @AfterAll
-    static void allCommandsOfBothPagesHaveRun() {
+    static void allCommandsOfThePagesHaveRun() {
         if (passed
                 == Stream.of(KubernetesIT.class.getDeclaredMethods())
                         .filter(method -> method.isAnnotationPresent(Test.class))

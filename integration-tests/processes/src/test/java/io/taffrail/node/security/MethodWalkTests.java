@@ -38,8 +38,8 @@ import org.junit.jupiter.api.TestFactory;
 
 /**
  * Calls every method of every service that the node's reflection lists, as anonymous, wrong and
- * right principals. The expected permissions come from the table in docs/install/security.md. So a method
- * fails here until both that table and the node's have it.
+ * right principals. The expected permissions come from the table in docs/reference/security.md. So
+ * a method fails here until both that table and the node's have it.
  */
 abstract class MethodWalkTests {
     private static final String PRESENT = "walk-present";
@@ -167,10 +167,10 @@ abstract class MethodWalkTests {
                         ? method.getService().getName()
                         : method.getName();
         List<String> rows =
-                Files.readAllLines(Path.of("../..", "docs/install/security.md")).stream()
+                Files.readAllLines(Path.of("../..", "docs/reference/security.md")).stream()
                         .filter(line -> line.matches("\\| .* \\| .*`" + name + "`.*"))
                         .toList();
-        assertThat(rows).as("rows about %s in docs/install/security.md", name).hasSize(1);
+        assertThat(rows).as("rows about %s in docs/reference/security.md", name).hasSize(1);
         return Pattern.compile("`([a-z]+ (topic|group|cluster))`")
                 .matcher(rows.get(0))
                 .results()
