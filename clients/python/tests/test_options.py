@@ -23,9 +23,10 @@ from taffrail._outage import LOG
 NOW = datetime.now(UTC)
 SECONDS = int(NOW.timestamp())
 DUE = "taffrail-deliver-at"
-TIME, COUNT, START = [-1, nan, "5s", timedelta(1)], [0, -1, nan, "5"], ["first", 1.5, 1 << 70]
+TIME, COUNT, START = [-1, nan, "5", "5S", timedelta(1)], [0, -1, nan, "5"], ["first", 1.5, 1 << 70]
 RECORD = {
-    "value": [{}],
+    "value": [{}, ...],
+    "json": [object(), nan, {"text": "\ud800"}],
     "key": [7],
     "headers": [5, ["ab"], [("a",)], {"a": 1}, {1: "a"}],
     "partition": [-1, 0.5, "1"],
@@ -80,7 +81,7 @@ REFUSED = {
     "Client.reset_group": {"topic": [5]},
     "Client.create_queue": {
         **dict.fromkeys(
-            ["backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms"], [-2, nan, "5s"]
+            ["backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms"], [-2, nan, "5", "0.5ms"]
         ),
         **dict.fromkeys(["max_attempts", "max_open"], [-2, nan, "5"]),
         "dead_topic": [5],
@@ -163,6 +164,8 @@ class OptionsTest(ConsumerCase):
             for name, each in inspect.signature(function).parameters.items()
             if each.default is each.empty and each.kind != each.VAR_KEYWORD
         }
+        if method == "send" and "json" not in options:
+            required["value"] = "v"
         return function(**required | options)
 
     def warnings(self, call, options):
@@ -206,6 +209,23 @@ class OptionsTest(ConsumerCase):
             client.send(topic, "v", headers={DUE: "0", "a": "b"}, deliver_at=due).result()
             [record] = client.read(topic, until_end=True)
         self.assertEqual([("a", b"b"), (DUE, b"%d000" % SECONDS)], list(record.headers))
+
+    def test_a_duration_may_be_text(self):
+        for text, seconds in {"500ms": 0.5, "1.5h": 5400, "2 min": 120, "1w": 604_800}.items():
+            self.assertEqual(seconds, taffrail.RetryLater(text).seconds)
+        _doubts._warned.clear()
+        with (
+            self.assertNoLogs(LOG),
+            taffrail.connect(NODE, linger="80s", delivery_timeout="1000s") as client,
+        ):
+            client.send(self.topic, "d").result("1m")
+            client.flush("1m")
+            client.transactional_producer(group := f"{self.topic}-group", timeout="30s")
+            client.create_queue(self.topic, self.topic, timeout_ms="1.5m")
+            self.assertEqual(90_000, client.describe_queue(self.topic).settings.timeout_ms)
+            with client.consume(self.topic, group, release_timeout="2m") as consumer:
+                self.assertEqual(1, len(consumer.poll(1, "1m")))
+                consumer.process_batches(lambda _: consumer.stop(), max_wait="1ms", backoff="1s")
 
     def test_a_setting_of_a_topic_may_have_a_unit(self):
         self.judge.create_topic(topic := f"{self.topic}-new", 1, config={"retention.ms": "2d"})

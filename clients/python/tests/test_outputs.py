@@ -12,6 +12,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import SimpleNamespace
+from unittest import mock
 
 from consumer_case import NODE, ConsumerCase
 
@@ -38,6 +39,11 @@ class OutputsCase(ConsumerCase):
         self.out = f"{self.topic}-out"
         self.judge.create_topic(self.out, 1, config={"cleanup.policy": "compact"})
 
+    def commit_only_at_the_end(self):
+        """Keeps a slow machine from committing between the three records."""
+        for module in "_consumer", "_handlers":
+            self.enterContext(mock.patch(f"taffrail.{module}.TURN_SECONDS", 100))
+
     def consume(self, **options):
         return self.client.consume(self.topic, group=self.topic, **options)
 
@@ -58,6 +64,10 @@ class OutputsTest(OutputsCase):
                 send(record)
                 if record.offset == 2:
                     consumer.stop()
+
+    def forward_fails(self, send):
+        self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", self.forward, send)
+        self.assert_leaves_at(0)
 
     def flush_fails(self):
         self.assertRaises(taffrail.TaffrailError, self.client.flush)
@@ -88,9 +98,103 @@ class OutputsTest(OutputsCase):
         self.assertEqual(3, self.client.stats()["sent"])
 
     def test_a_stopped_loop_commits_nothing_after_an_unseen_failure(self):
-        self.forward(lambda record: self.client.send(self.out, record.value))
-        self.assert_leaves_at(0)
+        self.forward_fails(lambda record: self.client.send(self.out, record.value))
         self.assertRaises(taffrail.TaffrailError, self.client.close)
+
+    def test_each_kind_of_loop_raises_the_failure_itself_after_stop(self):
+        def handle(_):
+            self.client.send(self.out, "no key")
+            consumer.stop()
+
+        loops = {
+            "for": lambda: list(map(handle, consumer)),
+            "batches": lambda: list(map(handle, consumer.batches())),
+            "poll": lambda: (handle(consumer.poll(1, 50)), consumer.poll()),
+            "process": lambda: consumer.process(handle),
+            "concurrent": lambda: consumer.process(handle, concurrency=2),
+            "process_batches": lambda: consumer.process_batches(handle, max_wait=0),
+            "run": lambda: consumer.run(handle, on_failure="stop"),
+        }
+        for name, loop in loops.items():
+            with self.subTest(name), self.consume() as consumer:
+                self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", loop)
+        self.assert_leaves_at(0)
+
+    def test_a_loop_raises_the_failure_if_another_thread_closes_it(self):
+        consumer = self.consume()
+        closer = threading.Thread(target=consumer.close)
+        with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+            for _ in consumer:
+                self.client.send(self.out, "no key")
+                consumer.stop()
+                closer.start()
+        closer.join()
+        self.assert_leaves_at(0)
+
+    def break_after_a_failure(self, consumer):
+        self.commit_only_at_the_end()
+        for record in consumer:
+            if record.offset:
+                on_another_thread(self.flush_fails)
+                break
+            self.client.send(self.out, "no key")
+
+    def test_after_break_the_end_of_with_raises_the_failure(self):
+        refusal = self.assertRaisesRegex(taffrail.TaffrailError, "is not committed")
+        with refusal, self.consume() as consumer:
+            self.break_after_a_failure(consumer)
+        self.assert_leaves_at(0)
+
+    def test_after_break_without_with_the_client_raises_the_failure(self):
+        self.break_after_a_failure(self.consume())
+        self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", self.client.close)
+        self.assert_leaves_at(0)
+
+    def test_a_result_after_the_end_of_its_input_commits_nothing(self):
+        def send(record):
+            if not record.offset:
+                kept.append(sender(self.client.send, self.out, "no key"))
+            elif kept:
+                self.assertRaises(taffrail.TaffrailError, kept.pop().result)
+
+        def process():
+            with self.consume() as consumer:
+                consumer.process(lambda each: (send(each), each.offset == 2 and consumer.stop()))
+
+        kept = []
+        for sender in operator.call, on_another_thread:  # noqa: B007
+            self.forward_fails(send)
+            self.assertRaisesRegex(taffrail.TaffrailError, "is not committed", process)
+            self.assert_leaves_at(0)
+
+    def test_results_cover_all_inputs_before_a_commit_by_hand(self):
+        with self.consume(auto_commit=False) as consumer:
+            kept = [self.client.send(self.out, "no key") for _ in itertools.islice(consumer, 3)]
+            for delivery in kept:
+                self.assertRaises(taffrail.TaffrailError, delivery.result)
+            self.assertTrue(consumer.commit())
+
+    def test_a_record_outside_of_any_input_may_be_awaited_later(self):
+        def send(record):
+            if record.offset == 0:
+                request.append(web.submit(self.client.send, self.out, "of a request").result())
+            elif record.offset == 1:
+                self.assertIsNotNone(web.submit(request[0].result).exception())
+
+        self.commit_only_at_the_end()
+        web, request = self.enterContext(ThreadPoolExecutor(1)), []
+        self.forward(send)
+        self.assert_leaves_at(3)
+
+    def test_a_record_from_before_the_loop_may_be_awaited_in_it(self):
+        self.commit_only_at_the_end()
+        with self.consume() as consumer:
+            early = self.client.send(self.out, "no key")
+            for record in consumer:
+                if record.offset == 1:
+                    self.assertRaises(taffrail.TaffrailError, early.result)
+                    consumer.stop()
+        self.assert_leaves_at(2)
 
     def test_an_unseen_failure_ends_the_loop_but_not_the_next_one(self):
         with self.assertRaisesRegex(taffrail.TaffrailError, f"{self.out} have failed"):
@@ -250,19 +354,29 @@ class OutputsTest(OutputsCase):
         self.assert_leaves_at(3)
         self.client.close()
 
-    def test_a_helper_thread_or_its_loop_may_flush(self):
-        def help_with(record):
-            self.client.send(self.out, "no key")
-            if record.offset:
-                self.flush_fails()
-
-        def send(record):
-            on_another_thread(help_with, record)
-            if not record.offset:
-                self.flush_fails()
+    def test_a_loop_may_flush_for_its_helper_thread(self):
+        def send(_):
+            on_another_thread(self.client.send, self.out, "no key")
+            self.flush_fails()
 
         self.forward(send)
         self.assert_leaves_at(3)
+
+    def test_a_shared_thread_that_flushes_for_one_handler_shows_another_one_nothing(self):
+        pool, step = self.enterContext(ThreadPoolExecutor(1)), threading.Barrier(3, timeout=50)
+
+        def handle(record):
+            if record.offset == 0:
+                pool.submit(self.client.send, self.out, "no key").result()
+            step.wait()
+            if record.offset == 1:
+                pool.submit(self.flush_fails).result()
+            step.wait()
+            consumer.stop()
+
+        with self.consume() as consumer, contextlib.suppress(taffrail.TaffrailError):
+            consumer.process(handle, concurrency=3)
+        self.assert_leaves_at(0)
 
     def test_the_flush_of_another_thread_shows_a_handler_nothing_of_its_helpers(self):
         def handle(_):
@@ -274,7 +388,7 @@ class OutputsTest(OutputsCase):
         self.judge.create_topic(self.topic, 1)
         self.judge.append(self.topic, [taffrail.NewRecord("a")])
         with self.consume() as consumer:
-            consumer.process(handle, concurrency=2)
+            self.assertRaises(taffrail.TaffrailError, consumer.process, handle, concurrency=2)
         self.assert_leaves_at(0)
 
     def test_the_flush_of_a_handler_shows_another_one_nothing_of_its_helpers(self):
@@ -290,7 +404,7 @@ class OutputsTest(OutputsCase):
             consumer.stop()
 
         with self.consume() as consumer:
-            consumer.process(handle, concurrency=3)
+            self.assertRaises(taffrail.TaffrailError, consumer.process, handle, concurrency=3)
         self.assert_leaves_at(0)
 
     def work_with_a_helper(self, flush):
@@ -325,8 +439,7 @@ class OutputsTest(OutputsCase):
 
     def test_a_callback_that_raises_has_not_seen_the_failure(self):
         with self.assertLogs("taffrail"):
-            self.forward(lambda _: self.client.send(self.out, "no key", on_delivery=raise_it))
-        self.assert_leaves_at(0)
+            self.forward_fails(lambda _: self.client.send(self.out, "no key", on_delivery=raise_it))
         self.flush_fails()
 
     def test_a_transaction_waits_for_plain_sends(self):
@@ -367,8 +480,8 @@ class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
             await self.client.close()
 
     async def forward(self, send):
-        async with self.consume() as consumer:
-            with contextlib.suppress(taffrail.TaffrailError):
+        with contextlib.suppress(taffrail.TaffrailError):
+            async with self.consume() as consumer:
                 async for record in consumer:
                     await send(record)
                     if record.offset == 2:
@@ -384,6 +497,40 @@ class AioOutputsTest(OutputsCase, unittest.IsolatedAsyncioTestCase):
             if record.offset == 2:
                 await self.client.flush()
 
+        await self.forward(send)
+        self.assert_leaves_at(0)
+
+    async def test_a_stopped_loop_raises_the_failure_itself(self):
+        async with self.consume() as consumer:
+            with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+                async for _ in consumer:
+                    await self.client.send(self.out, "no key")
+                    consumer.stop()
+        self.assert_leaves_at(0)
+
+    async def test_after_a_cancellation_the_client_raises_the_failure(self):
+        async def handle(record):
+            if record.offset:
+                await asyncio.create_task(self.flush_fails(), context=outside)
+                task.cancel()
+                await asyncio.Event().wait()
+            await self.client.send(self.out, "no key")
+
+        self.commit_only_at_the_end()
+        outside = contextvars.copy_context()
+        await asyncio.wait([task := asyncio.create_task(self.consume().process(handle))])
+        with self.assertRaisesRegex(taffrail.TaffrailError, "is not committed"):
+            await self.client.close()
+        self.assertTrue(task.cancelled())
+        self.assert_leaves_at(0)
+
+    async def test_results_that_are_gathered_later_commit_nothing(self):
+        async def send(record):
+            kept.append(await asyncio.create_task(self.client.send(self.out, "no key")))
+            if record.offset == 2:
+                await asyncio.gather(*(each.result() for each in kept), return_exceptions=True)
+
+        kept = []
         await self.forward(send)
         self.assert_leaves_at(0)
 

@@ -37,7 +37,7 @@ class Reader:
         return self
 
     async def __aexit__(self, *failure: object) -> None:
-        await self.close()
+        await perform_async(self._feed.close_for_application(may_raise=not any(failure)))
 
     def __aiter__(self) -> AsyncIterator[Record]:
         return Records(self._feed, self)
@@ -48,7 +48,7 @@ class Reader:
         return Lists(self._feed, self, max_records)
 
     async def close(self) -> None:
-        await perform_async(self._feed.close())
+        await perform_async(self._feed.close_for_application(may_raise=True))
 
 
 class Consumer(Reader, Controls):

@@ -40,7 +40,7 @@ class Reader:
         return self
 
     def __exit__(self, *failure: object) -> None:
-        self.close()
+        perform(self._feed.close_for_application(may_raise=not any(failure)))
 
     @contextlib.contextmanager
     def _loop(self, stays_open: bool = False) -> Iterator[None]:
@@ -104,8 +104,11 @@ class Reader:
         """Ends the reading. A member commits the records that are done, and leaves its group.
 
         It first waits for the handlers on other threads, at most for the release timeout.
+
+        Raises:
+            TaffrailError: The output of a finished record has failed, and no loop has raised that.
         """
-        perform(self._feed.close())
+        perform(self._feed.close_for_application(may_raise=True))
 
 
 class Consumer(Reader, Controls):

@@ -108,7 +108,8 @@ class Feed:
 
     def _join(self) -> Work[None]:
         self._registry.add(self)
-        group = self.subscription.group
+        group, outputs = self.subscription.group, self.subscription.outputs
+        outputs.first = outputs.sender.spent
         for other in list(self._registry):
             if group and other.subscription.group == group and other.is_left_behind():
                 yield from other.close()
@@ -165,8 +166,7 @@ class Feed:
                     raise TaffrailError(message, "FAILED_PRECONDITION", "CLIENT_CLOSED")
                 if subscription.stopping:
                     return None
-                if error := subscription.loss or subscription.error or self.seeks.refusal:
-                    raise error
+                self._raise_failure()
                 if (event := inbox.next_event()) is None:
                     if (found := look(now)) is not None or subscription.over.is_set():
                         return found
@@ -178,6 +178,17 @@ class Feed:
                 yield from self._call_back(*event)
             elif not subscription.stopping:  # a signal handler may have come in between
                 yield wait
+
+    def _raise_failure(self) -> None:
+        self.subscription.raise_failure()
+        if self.seeks.refusal:
+            raise self.seeks.refusal
+
+    def _next(self, look: Callable[[float], T | None]) -> Work[T | None]:
+        """Works as `wait_for`, but the loop ends only when its outputs are stored."""
+        if (found := (yield from self.wait_for(look))) is None:
+            yield from self.subscription.require_outputs()
+        return found
 
     @contextlib.contextmanager
     def _whole(self) -> Iterator[None]:
@@ -205,7 +216,7 @@ class Feed:
         if loop := self._loop:
             loop.move_here()
         self._begin_turn()
-        return self.wait_for(self._take)
+        return self._next(self._take)
 
     def _begin_turn(self) -> None:
         if self.subscription.group:
@@ -260,7 +271,7 @@ class Feed:
             return [] if now >= deadline else None
 
         self._begin_turn()
-        return self.wait_for(look)
+        return self._next(look)
 
     def hand_over(self, chunks: Sequence[Chunk]) -> list[Record]:
         records = list(chain.from_iterable(chunk.records for chunk in chunks))
@@ -300,8 +311,7 @@ class Feed:
                 raise ValueError(
                     "commit() would cover unfinished records. process() commits by itself"
                 )
-            if error := subscription.loss or subscription.error or self.seeks.refusal:
-                raise error
+            self._raise_failure()
             has_ended = self._is_closed or subscription.over.is_set()
             if has_ended and record is ... and self._inbox.has_stored_all():
                 return True
@@ -398,6 +408,14 @@ class Feed:
     def close(self, deadline: float = math.inf) -> Work[None]:
         return self._close(deadline, is_stopped=False)
 
+    def close_for_application(self, may_raise: bool) -> Work[None]:
+        """Also raises a loss that no loop has raised. Otherwise the client's `close` does that."""
+        yield from self.close()
+        outputs = self.subscription.outputs
+        if may_raise and outputs.loss and not outputs.is_raised:
+            outputs.is_raised = True
+            raise outputs.loss
+
     def _close(self, deadline: float, is_stopped: bool) -> Work[None]:
         """Waits for running handlers, runs the last callbacks, and leaves the group.
 
@@ -410,7 +428,8 @@ class Feed:
         self.subscription.stop()
         if self.subscription.is_reentered():
             return  # the loop does the rest after the signal handler
-        closing = yield from self._await_activities(deadline)
+        with self.subscription.outputs.committing():  # the loop may wait for the caller's callback
+            closing = yield from self._await_activities(deadline)
         try:
             failure = yield from self._last_callbacks()
             self._is_closed |= not is_stopped or failure is not None
@@ -490,6 +509,7 @@ class Feed:
         try:
             yield from self.seeks.settle(min(deadline, time.monotonic() + _SEEK_SECONDS))
             yield from self.subscription.leave(deadline)
+            self.subscription.outputs.review()  # without a stream, no commit has done that
         finally:
             self._discard()
 

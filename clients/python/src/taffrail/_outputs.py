@@ -19,6 +19,7 @@ class Outputs(Witness):
         self.sender = producer.sender
         self.committing = producer.committing
         self._producer = producer
+        self.first = self.sender.spent
 
     def mark(self) -> None:
         """Notes that the application has finished an input. Iterators set `marked` directly."""

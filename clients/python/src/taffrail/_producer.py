@@ -197,17 +197,21 @@ class Producer:
     def result(self, entry: Entry, timeout: Duration | None) -> Steps[Stored]:
         if isinstance(timeout, numbers.Real | Decimal) and float(timeout) < 0:
             timeout = 0  # the rest of a deadline that has passed
-        self._sender.failures.asked.add(entry)
+        failures = self._sender.failures
+        is_stored = entry.batch and entry.batch.done and not entry.batch.error
+        if is_in_time := not is_stored and failures.is_in_time(entry):
+            failures.asked.add(entry)
         try:
             batch = yield from self._await(entry, _checks.deadline(timeout))
             if batch is None:
                 raise TimeoutError("the record is not acknowledged yet, and is still being sent")
             if error := batch.failure():
-                _seen.on_result(batch, entry)
+                _seen.on_result(batch, entry, is_in_time)
                 raise error
             return batch.place(entry.index)
         finally:
-            self._sender.failures.asked.discard(entry)
+            if is_in_time:
+                failures.asked.discard(entry)
 
     def _await(self, entry: Entry, deadline: float) -> Steps[Batch | None]:
         """Ends the linger of an entry's batch. Returns the batch if it is done in time."""

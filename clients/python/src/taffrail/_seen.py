@@ -3,7 +3,7 @@
 
 Each record has an origin: the call of a handler, or else the thread or task that has sent it. Its
 failure is seen once `result` has raised it, its callback has returned, or `flush` has raised it to
-its origin. Two decisions depend on that:
+the handler or loop that has sent it. Two decisions depend on that:
 
 - `Failures`, one for each client, decides whether `flush` and `close` raise.
 - `Witness`, one for each consumer or worker, decides whether an input may be finished.
@@ -19,7 +19,10 @@ batch fails:
     `flush` raises again, in the loop        d  no: the loop answers for its helpers
 
 So input 7 is committed if the loop asks for input 8 after the last line. If it asks earlier, it
-ends with an error. A later `flush` does not mend that, because input 7 would not be repeated.
+ends with an error. A later `flush` or `result` does not mend that, because input 7 would not be
+repeated. Only a `result` that has nothing to do with the loop, as in a request of a web server, may
+begin after an input is finished. The `flush` of a helper never counts, not even for d, because the
+thread of a pool may by then work for somebody else.
 
 Handlers of `work`, and of `process` with a concurrency, have no such loop. Nothing tells for which
 of them a helper has sent d. So a handler takes the part of the loop only while no other one is in
@@ -30,11 +33,13 @@ An asyncio task that the loop has started flushes for the loop only if it then e
 """
 
 import asyncio
+import collections
 import contextlib
 import math
 import weakref
 from collections.abc import Iterator
 from contextvars import ContextVar
+from typing import NamedTuple
 
 from taffrail import _attempts, _errors
 from taffrail._attempts import Attempt
@@ -43,13 +48,20 @@ from taffrail._errors import TaffrailError
 
 _MAX_FOR_FLUSH = 1_000  # batches
 _MAX_FOR_WITNESS = 10_000
+_MAX_STOPPED = 100
 _TURN: ContextVar[object] = ContextVar("taffrail_turn", default=None)
 
 
-def on_result(batch: Batch, entry: Entry) -> None:
+class _Handler(NamedTuple):
+    runner: object
+    marked: int  # of the witness when the handler began
+
+
+def on_result(batch: Batch, entry: Entry, is_in_time: bool) -> None:
     """Notes that `result` raises the failure of a record."""
     batch.informed.add(entry.origin)
-    batch.seen.add(entry.index)
+    if is_in_time:
+        batch.seen.add(entry.index)
 
 
 def on_callback_end(batch: Batch, index: int, has_returned: bool) -> None:
@@ -91,6 +103,8 @@ class Failures:
 
     def __init__(self) -> None:
         self.asked: set[Entry] = set()  # `result` waits for them, and will raise their failure
+        # `close` raises the loss of those whose loop could not, as after `break`.
+        self.stopped: collections.deque[Witness] = collections.deque(maxlen=_MAX_STOPPED)
         self._batches: list[Batch] = []
         self._witnesses: set[weakref.ref[Witness]] = set()
 
@@ -99,6 +113,10 @@ class Failures:
 
     def _live_witnesses(self) -> list["Witness"]:
         return [witness for each in self._witnesses.copy() if (witness := each())]
+
+    def is_in_time(self, entry: Entry) -> bool:
+        """Returns whether a `result` that begins now comes before the end of the record's input."""
+        return not any(each.has_passed(entry) for each in self._live_witnesses())
 
     def add(self, batch: Batch, is_cut_off: bool) -> None:
         """Takes a batch before its callbacks run. `close` raises what it cuts off, despite them."""
@@ -123,14 +141,26 @@ class Failures:
             for batch in self._batches[:]
             if _is_unreported(batch) or (caller and caller in _unaware_handlers(batch))
         ]
+        own: list[object] = [caller]
         for witness in self._live_witnesses():
             batches += witness.on_flush(batches)
-        own = caller, _attempts.runner(), _attempts.thread.identity
+            if witness.is_called_by_loop():
+                own += _attempts.runner(), _attempts.thread.identity
         for batch in batches:
             batch.is_flushed = True
             batch.seen.update([at for at, origin in _unseen(batch) if origin in own])
         if batches and (first := batches[0].error):
             raise _errors.with_outcome(first, any(batch.maybe_stored for batch in batches))
+
+    def raise_at_close(self) -> None:
+        """Raises what `flush` would, or else a loss that has ended a consumer in silence."""
+        try:
+            self.raise_unseen()
+            for witness in self.stopped.copy():
+                if witness.loss and not witness.is_raised:
+                    raise witness.loss
+        finally:
+            self.stopped.clear()
 
     def unaware_origins(self, batch: Batch) -> set[object]:
         """Returns the origins of the unseen records for which no `result` waits."""
@@ -147,7 +177,9 @@ class Witness:
 
     def __init__(self, failures: Failures) -> None:
         self.loss: TaffrailError | None = None  # no further input may be finished
+        self.is_raised = False  # a call has raised `loss`
         self.marked = 0  # serial of the last record before the latest finished input
+        self.first = 0  # serial of the last record before the first input
         self._failures = failures
         self._failed: set[Batch] = set()
         # Those for which the loop's `flush` has raised, and the helper task that must end for it.
@@ -155,7 +187,7 @@ class Witness:
         self._next_review = 2 * _MAX_FOR_WITNESS
         self._runner: object = None  # thread or task of the loop, if it has only one
         self._turn = object()
-        self._handlers: dict[object, object] = {}  # runners by turn, if there is no such loop
+        self._handlers: dict[object, _Handler] = {}  # by turn, if there is no such loop
         failures.add_witness(self)
 
     def on_finished(self, serial: int) -> None:
@@ -179,10 +211,25 @@ class Witness:
         """Encloses a handler that runs outside of a loop, and the `on_finished` for its input."""
         _TURN.set(turn := object())
         try:
-            self._handlers[turn] = _attempts.runner()
+            self._handlers[turn] = _Handler(_attempts.runner(), self.marked)
             yield
         finally:
             self._handlers.pop(turn, None)
+
+    def is_called_by_loop(self) -> bool:
+        return self._runner is not None and self._runner == _attempts.runner()
+
+    def has_passed(self, entry: Entry) -> bool:
+        """Returns whether the caller asks for the output of an input that is finished."""
+        if not self.first < entry.serial <= self.marked:
+            return False
+        if isinstance(entry.origin, Attempt):
+            return entry.origin.has_finished_input
+        if handler := self._handlers.get(_TURN.get()):  # a helper has sent it, perhaps for this one
+            return entry.serial <= handler.marked
+        return self._runner is not None and (
+            self._runner in (entry.origin, _attempts.runner()) or _TURN.get() is self._turn
+        )
 
     def on_failed(self, batch: Batch) -> None:
         if self.loss or batch.serial == math.inf:
@@ -204,7 +251,7 @@ class Witness:
         if handlers or self._runner is not None:
             if not self._answers_for_helpers(handlers):
                 return []
-            if _attempts.runner() not in (self._runner, *handlers.values()):
+            if _attempts.runner() not in (self._runner, *(h.runner for h in handlers.values())):
                 with contextlib.suppress(RuntimeError):  # this thread runs no event loop
                     helper = asyncio.current_task()
             missed = self._flushed_by_others(batches, helper)
@@ -217,7 +264,7 @@ class Witness:
         helper = self._shown.get(batch)
         return batch in self._shown and (not helper or _has_reported_back(helper))
 
-    def _answers_for_helpers(self, handlers: dict[object, object]) -> bool:
+    def _answers_for_helpers(self, handlers: dict[object, _Handler]) -> bool:
         """Returns whether the caller is the only handler in progress, or else the loop."""
         if handlers:
             return list(handlers) == [_TURN.get()]
@@ -259,3 +306,4 @@ class Witness:
             self.loss = TaffrailError(
                 message, error.code, error.reason, error.metadata, batch.maybe_stored
             )
+            self._failures.stopped.append(self)

@@ -20,7 +20,7 @@ from taffrail._outputs import Outputs, after_outputs, finishes_input
 from taffrail._partition import Partition, Span, TopicPartition
 from taffrail._rack import Rack
 from taffrail._received import ACCEPTED, decode
-from taffrail._waiting import Process, Signal, Steps, in_thread, start_thread
+from taffrail._waiting import Process, Signal, Steps, in_thread, result_of, start_thread
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
@@ -125,6 +125,24 @@ class Subscription:
         is_connected = since is None or time.monotonic() - since < 1
         return self.has_joined and is_connected and not self.has_expired() and not self.stopping
 
+    def raise_failure(self) -> None:
+        """Raises the error that has ended the subscription, if there is one."""
+        if self.loss:
+            self.outputs.is_raised = True
+            raise self.loss
+        if self.error:
+            raise self.error
+
+    def require_outputs(self) -> Steps[None]:
+        """Waits for the records before the latest mark. Raises, and ends the loop, after a loss."""
+        if not self.outputs.is_used():
+            return
+        with self.outputs.committing():
+            loss = yield from result_of(in_thread(self.outputs.wait))
+        if loss:
+            self._on_loss(loss)
+            self.raise_failure()
+
     def confirm(self, wanted: Commits) -> Steps[bool]:
         """Waits for commits. Returns False if a partition was lost before its commit was stored."""
         with self.outputs.committing():
@@ -135,8 +153,8 @@ class Subscription:
         while True:
             with self.lock:
                 missing = [each for each, to in wanted if to.is_after(each.stored)]
-                if missing and (error := self.loss or self.error):
-                    raise error
+                if missing:
+                    self.raise_failure()
                 if not any(map(self.inbox.holds, missing)):
                     return not missing
                 if self.over.is_set():
@@ -267,12 +285,6 @@ class Subscription:
     def spans(self) -> list[Span]:
         with self.lock:
             return self.inbox.spans()
-
-    def await_outputs(self) -> None:
-        """Waits for the records before the latest mark. Raises, and ends the loop, after a loss."""
-        if loss := self.outputs.wait():
-            self._on_loss(loss)
-            raise _errors.with_outcome(loss, False)
 
     def transacted(self, spans: Sequence[Span]) -> None:
         with self.lock:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Spans of sent records (docs/operate/traces.md). OpenTelemetry is used only if the application has it."""
+"""Spans of sent records (docs/operate/traces.md), only if the application has OpenTelemetry."""
 
 import functools
 import re

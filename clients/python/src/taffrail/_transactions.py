@@ -232,9 +232,10 @@ class Writer:
 def _await_outputs(source: Subscription) -> Steps[None]:
     """Waits for the client's records from `send`, as any other commit of an input does."""
     source.outputs.mark()
-    if source.outputs.is_used():
-        with source.outputs.committing():
-            yield from result_of(in_thread(source.await_outputs))
+    try:
+        yield from source.require_outputs()
+    except TaffrailError as loss:
+        raise _errors.with_outcome(loss, False) from None  # the transaction has stored nothing
 
 
 def _not_committed(error: TaffrailError) -> TaffrailError:

@@ -119,6 +119,7 @@ class Worker:
             current.reset(token)
             self.ended.set_result(None)
         if self._error:
+            self._outputs.is_raised = self._error is self._outputs.loss
             raise self._error
 
     def _await(self, runs: list[futures.Future[None]]) -> Steps[None]:
