@@ -10,13 +10,11 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
-import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.IExecutionExceptionHandler;
 import picocli.CommandLine.IParameterExceptionHandler;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -36,44 +34,21 @@ final class Failures implements IParameterExceptionHandler, IExecutionExceptionH
 
     @Override
     public int handleParseException(ParameterException e, String[] args) {
-        CommandLine command = e.getCommandLine();
+        Optional<UnknownCommand> unknown = UnknownCommand.findUpTo(e.getCommandLine());
+        CommandLine command = unknown.map(UnknownCommand::parent).orElse(e.getCommandLine());
         String name = command.getCommandSpec().qualifiedName();
-        err.println(name + ": " + e.getMessage());
-        argumentHint(e)
-                .ifPresentOrElse(
-                        err::println,
-                        () -> UnmatchedArgumentException.printSuggestions(e, err.forHelp()));
+        if (unknown.isPresent()) {
+            err.println(name + ": " + unknown.get().message());
+            unknown.get().suggestion().ifPresent(err::println);
+        } else {
+            err.println(name + ": " + e.getMessage());
+            OptionHints.of(e)
+                    .ifPresentOrElse(
+                            err::println,
+                            () -> UnmatchedArgumentException.printSuggestions(e, err.forHelp()));
+        }
         err.println("Try '" + name + " --help'.");
         return ExitCode.USAGE;
-    }
-
-    /** Returns advice if an argument was written as an option, as in {@code consume --topic x}. */
-    private static Optional<String> argumentHint(ParameterException e) {
-        CommandSpec command = e.getCommandLine().getCommandSpec();
-        List<String> labels =
-                command.positionalParameters().stream().map(each -> each.paramLabel()).toList();
-        List<String> unknown =
-                e instanceof UnmatchedArgumentException unmatched
-                        ? unmatched.getUnmatched()
-                        : e.getCommandLine().getUnmatchedArguments();
-        for (String word : unknown) {
-            String option = word.split("=", 2)[0];
-            for (String label : labels) {
-                // The NAME of 'topic create' is a topic, and the ID of 'broker describe' a broker.
-                if (option.equalsIgnoreCase("--" + label)
-                        || (label.matches("NAME|ID")
-                                && option.equals("--" + command.parent().name()))) {
-                    return Optional.of(
-                            "Write %s without %s: %s %s"
-                                    .formatted(
-                                            label,
-                                            option,
-                                            command.qualifiedName(),
-                                            String.join(" ", labels)));
-                }
-            }
-        }
-        return Optional.empty();
     }
 
     @Override

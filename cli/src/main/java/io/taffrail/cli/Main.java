@@ -38,9 +38,6 @@ import picocli.CommandLine.ParseResult;
 
 /** Entry point of the {@code taffrail} command. */
 public final class Main {
-    /** Describes all other commands, so it needs them. */
-    private static final String COMPLETION = "completion";
-
     private Main() {}
 
     public static void main(String[] args) {
@@ -87,6 +84,7 @@ public final class Main {
     }
 
     private static int execute(ParseResult parsed, StandardError err) {
+        UnknownCommand.refuseIn(parsed); // picocli overlooks it beside --help
         Integer helped = CommandLine.executeHelpRequest(parsed);
         if (helped != null) {
             return helped;
@@ -110,7 +108,7 @@ public final class Main {
                 commands(streams, environment, new Connection(taffrail));
         CommandLine root = new CommandLine(taffrail);
         String name = firstWordAfterOptions(root, args);
-        if (commands.containsKey(name) && !name.equals(COMPLETION)) {
+        if (commands.containsKey(name)) {
             return root.addSubcommand(commands.get(name).get());
         }
         commands.values().forEach(command -> root.addSubcommand(command.get()));
@@ -140,7 +138,7 @@ public final class Main {
         commands.put("dev-cluster", () -> new DevClusterCommand(streams, main));
         commands.put("test-node", () -> new TestNodeCommand(streams));
         commands.put("topic", () -> TopicCommand.commandLine(streams, connection));
-        commands.put("produce", () -> new ProduceCommand(streams, connection));
+        commands.put("produce", () -> ProduceCommand.commandLine(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));
         commands.put("group", () -> GroupCommand.commandLine(streams, connection));
         commands.put("queue", () -> QueueCommand.commandLine(streams, connection));
@@ -158,7 +156,7 @@ public final class Main {
         commands.put("tier", () -> TierCommand.commandLine(streams));
         commands.put("recovery", () -> RecoveryCommand.commandLine(streams));
         commands.put("kubernetes-label", () -> new KubernetesLabelCommand(streams, environment));
-        commands.put(COMPLETION, () -> new CompletionCommand(streams));
+        commands.put("completion", () -> new CompletionCommand(streams, environment));
         commands.put("version", () -> new VersionCommand(streams));
         return commands;
     }

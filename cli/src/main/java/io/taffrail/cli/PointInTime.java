@@ -1,14 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import io.taffrail.model.config.Quantity;
 import java.time.DateTimeException;
+import java.time.Duration;
 import java.time.OffsetDateTime;
+import java.util.OptionalLong;
+import picocli.CommandLine.TypeConversionException;
 
 /**
- * Parser for times as users type them: seconds or milliseconds since 1970, or ISO 8601 with a time
- * zone.
+ * Parser for times as users type them: an age, or @ followed by seconds or milliseconds since 1970,
+ * by a date, or by ISO 8601 with a time zone.
  */
 public final class PointInTime {
+    /** The forms of a time, for help texts. */
+    public static final String FORMS =
+            "an age such as 1h, or @ followed by a date (UTC) or a time, such as @2027-01-31 or"
+                    + " @2027-01-31T12:00:00+01:00";
+
     /**
      * Smallest number of seconds that is accepted: March 1973. Read as milliseconds, it would be 2
      * January 1970.
@@ -35,19 +44,35 @@ public final class PointInTime {
     }
 
     /**
+     * Returns the milliseconds since 1970, or empty if the text is neither an age nor begins with
+     * {@code @}. An age counts back from this machine's clock.
+     *
+     * @throws TypeConversionException if the text begins like a time, but is none
+     */
+    public static OptionalLong read(String text) {
+        if (Quantity.hasUnit(text)) {
+            Duration age = new Units.Age().convert(text);
+            return OptionalLong.of(Math.max(0, System.currentTimeMillis() - age.toMillis()));
+        }
+        return text.startsWith("@")
+                ? OptionalLong.of(parseMillis(text.substring(1)))
+                : OptionalLong.empty();
+    }
+
+    /**
      * Returns the milliseconds since 1970. The size of a number decides its unit, because {@code
      * date +%s} prints seconds. Read as milliseconds, these would all be in January 1970.
-     *
-     * @throws IllegalArgumentException if the text is not a time, or is a number in another unit
      */
-    public static long parseMillis(String text) {
+    private static long parseMillis(String text) {
         if (text.matches("[0-9]{1,20}")) {
             return millisOf(text);
         }
         try {
-            return OffsetDateTime.parse(text).toInstant().toEpochMilli();
+            // UTC, so that a script means the same moment on every machine.
+            String time = text.matches("[0-9]{4}-[0-9]{2}-[0-9]{2}") ? text + "T00:00:00Z" : text;
+            return OffsetDateTime.parse(time).toInstant().toEpochMilli();
         } catch (DateTimeException | ArithmeticException e) {
-            throw refused(text, "is not a time", e);
+            throw refused(text, "is not a time");
         }
     }
 
@@ -57,23 +82,22 @@ public final class PointInTime {
             return 0;
         }
         if (number < LEAST_SECONDS) {
-            throw refused(text, "is too small for a current time", null);
+            throw refused(text, "is too small for a current time");
         }
         long millis = number < LEAST_MILLIS ? number * 1000 : number;
         if (millis >= TOO_LARGE_MILLIS) {
-            throw refused(text, "is too large for a current time", null);
+            throw refused(text, "is too large for a current time");
         }
         return millis;
     }
 
-    private static IllegalArgumentException refused(String text, String why, Exception cause) {
-        return new IllegalArgumentException(
+    private static TypeConversionException refused(String text, String why) {
+        return new TypeConversionException(
                 "'"
                         + text
                         + "' "
                         + why
                         + ": use seconds or milliseconds since 1970, or a form such as"
-                        + " 2026-01-31T12:00:00Z or 2026-01-31T12:00:00+01:00",
-                cause);
+                        + " 2026-01-31, 2026-01-31T12:00:00Z or 2026-01-31T12:00:00+01:00");
     }
 }

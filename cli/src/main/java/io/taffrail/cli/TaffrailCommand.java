@@ -49,7 +49,7 @@ final class TaffrailCommand {
     private boolean stacktrace;
 
     @Option(
-            names = "--bootstrap",
+            names = {"-b", "--bootstrap"},
             paramLabel = "HOST:PORT",
             split = ",",
             converter = AddressOption.class,

@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
@@ -111,6 +112,42 @@ class AllOptionsTest {
                         "taffrail kafka-gateway",
                         "taffrail quickstart",
                         "taffrail completion");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--bootstrap,-b",
+        "--config,-c",
+        "--until-end,-e",
+        "--format,-f",
+        "--group,-g",
+        "--header,-H",
+        "--key,-k",
+        "--key-separator,-K",
+        "--max-records,-n",
+        "--partition,-p",
+        "--partitions,-p",
+        "--replication-factor,-r",
+        "--topic,-t",
+        "--compression,-z"
+    })
+    void anOptionHasTheSameShortNameInEveryCommand(String name, String shortName) {
+        assertThat(ALL)
+                .filteredOn(
+                        each ->
+                                each instanceof OptionSpec option
+                                        && List.of(option.names()).contains(name))
+                .filteredOn(
+                        each ->
+                                !each.command()
+                                        .qualifiedName()
+                                        .matches("taffrail (tier verify|topic restore)"))
+                .isNotEmpty()
+                .allSatisfy(
+                        each ->
+                                assertThat(((OptionSpec) each).names())
+                                        .as("%s", each)
+                                        .contains(shortName));
     }
 
     @Test

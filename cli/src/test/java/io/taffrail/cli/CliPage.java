@@ -4,7 +4,6 @@ package io.taffrail.cli;
 import static java.util.stream.Collectors.joining;
 
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -22,8 +21,8 @@ final class CliPage {
             """
             # Commands and options
 
-            This page is generated from the code, and has the same texts as `--help`. [commands.md](../clients/command-line.md) has the rules that
-            several commands share: output, exit codes, units, names and profiles.
+            This page is generated from the code, and has the same texts as `--help`. [The command line](../clients/command-line.md) shows everyday tasks.
+            [Rules of the command line](command-rules.md) has what several commands share: output, exit codes, units, times, names, files and profiles.
             """;
 
     private final StringBuilder page = new StringBuilder(INTRODUCTION);
@@ -105,7 +104,7 @@ final class CliPage {
         return command.positionalParameters().stream().filter(each -> !each.hidden()).toList();
     }
 
-    /** Returns the command's own options by name, because reflection promises no order. */
+    /** Returns the command's own options in the order of {@code --help}. */
     private static List<OptionSpec> options(CommandSpec command) {
         return command.options().stream()
                 .filter(option -> !option.hidden() && !option.inherited())
@@ -113,7 +112,6 @@ final class CliPage {
                         option ->
                                 command.parent() == null
                                         || !(option.usageHelp() || option.versionHelp()))
-                .sorted(Comparator.comparing(OptionSpec::longestName))
                 .toList();
     }
 

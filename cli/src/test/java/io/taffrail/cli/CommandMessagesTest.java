@@ -22,6 +22,12 @@ class CommandMessagesTest {
                     """
                     | consume --topic t | Write TOPIC without --topic: taffrail consume TOPIC
                     | consume --topic=t | Write TOPIC without --topic
+                    | consume -t t | Write TOPIC without -t
+                    | consume t --topic u | Write TOPIC without --topic
+                    | consume t -c 5 | Use --max-records instead of -c
+                    | consume t --since=1h | Use --from instead of --since
+                    | consume t -o beginning | use --from or --tail
+                    | topic delete t --dry-run | Unknown option: '--dry-run'
                     | topic describe --topic t | Write NAME without --topic
                     | group describe --group g | Write GROUP without --group
                     | produce t hello | write --message

@@ -13,6 +13,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Help.Ansi;
@@ -203,6 +204,38 @@ class MainTest {
                 Arguments.of(List.of("bench", "produce", "--records", "0"), "at least one"),
                 Arguments.of(List.of("bench", "produce", "--batch-bytes", "0"), "batchBytes"),
                 Arguments.of(List.of("bench", "latency", "--record-bytes", "8"), "--record-bytes"));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    tpoic list          | tpoic   | taffrail topic
+                    topics list         | topics  | taffrail topic
+                    consme t --group g  | consme  | taffrail consume
+                    topic lst           | lst     | taffrail topic list
+                    topic desc t        | desc    | taffrail topic describe
+                    group rm g          | rm      | taffrail group delete
+                    topic consume t     | consume | taffrail consume
+                    health              | health  | taffrail cluster health
+                    acl ad              | ad      | taffrail acl add
+                    """)
+    void anUnknownCommandIsAnErrorWithASuggestionAlsoBesideHelp(
+            String line, String word, String meant) {
+        for (String help : List.of("", " --help")) {
+            Cli.Result result = Cli.run((Object[]) (line + help).split(" ", -1));
+
+            assertThat(result.exitCode()).isEqualTo(2);
+            assertThat(result.out()).isEmpty();
+            assertThat(result.err())
+                    .contains("no command '" + word + "'", "Did you mean '" + meant + "'?");
+        }
+    }
+
+    @Test
+    void suggestsNoCommandThatIsNotSimilar() {
+        assertThat(Cli.run("frobnicate").err()).contains("no command 'frobnicate'").hasLineCount(2);
     }
 
     @Test

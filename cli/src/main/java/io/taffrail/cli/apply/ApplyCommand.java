@@ -51,7 +51,7 @@ import picocli.CommandLine.Parameters;
             "Create and change topics, queues, rules and quotas as a YAML file names them.",
             "It prints each change, can be repeated, and deletes no topic or queue. It says how many records a shorter retention deletes. It checks all changes"
                     + " before it makes the first. The exit code is 2 for a mistake in the file."
-                    + " docs/clients/command-line.md describes the file."
+                    + " docs/reference/command-rules.md describes the file."
         })
 public final class ApplyCommand implements Callable<Integer> {
     private final Streams streams;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.apply.Element.Fields;
 import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.cli.queue.QueueSetting;
@@ -22,16 +23,24 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import picocli.CommandLine.TypeConversionException;
 
-/** Reader of the file that docs/clients/command-line.md describes. It makes all checks that need no cluster. */
+/**
+ * Reader of the file that docs/reference/command-rules.md describes. It makes all checks that need
+ * no cluster.
+ */
 final class WantedFile {
+    /** The booleans of YAML 1.2, in which yes and no are text. */
+    private static final Pattern BOOLEAN = Pattern.compile("true|True|TRUE|false|False|FALSE");
+
     private WantedFile() {}
 
     static Wanted read(InputStream in) throws IOException, Mistake {
@@ -104,17 +113,22 @@ final class WantedFile {
     }
 
     private static boolean flag(String text) {
-        if (!text.matches("true|false")) {
+        if (!BOOLEAN.matcher(text).matches()) {
             throw new IllegalArgumentException("true or false");
         }
         return Boolean.parseBoolean(text);
+    }
+
+    /** Returns a boolean in lower case, as the cluster stores it, and other text unchanged. */
+    private static String plainBoolean(String text) {
+        return BOOLEAN.matcher(text).matches() ? text.toLowerCase(Locale.ROOT) : text;
     }
 
     private static StartFrom start(String text) {
         try {
             return new QueueStart().convert(text);
         } catch (TypeConversionException e) {
-            throw new IllegalArgumentException("earliest, latest, or @ followed by a time", e);
+            throw new IllegalArgumentException("earliest, latest, " + PointInTime.FORMS, e);
         }
     }
 
@@ -141,7 +155,7 @@ final class WantedFile {
                                     .map(TopicSetting::key)
                                     .collect(Collectors.joining(", ")));
         }
-        String plain = value.as(text -> Quantity.plain(key, text));
+        String plain = value.as(text -> Quantity.plain(key, plainBoolean(text)));
         Optional<String> problem = setting.get().problemWith(plain);
         if (problem.isPresent()) {
             throw value.mistake(problem.get());

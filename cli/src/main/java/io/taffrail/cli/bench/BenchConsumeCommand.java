@@ -45,7 +45,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     @Mixin private BenchOutput output;
 
     @Option(
-            names = "--records",
+            names = {"-n", "--records"},
             paramLabel = "N",
             description = "Stop after N records. Default: read each partition to its end.")
     private long most = Long.MAX_VALUE;

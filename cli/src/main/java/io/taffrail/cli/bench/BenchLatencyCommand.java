@@ -62,7 +62,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
     @Mixin private BenchOutput output;
 
     @Option(
-            names = "--records",
+            names = {"-n", "--records"},
             paramLabel = "N",
             defaultValue = "10000",
             description = "Send N records. Default: ${DEFAULT-VALUE}.")

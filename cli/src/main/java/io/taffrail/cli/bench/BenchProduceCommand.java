@@ -51,7 +51,7 @@ final class BenchProduceCommand implements Callable<Integer> {
     @Mixin private BenchOutput output;
 
     @Option(
-            names = "--records",
+            names = {"-n", "--records"},
             paramLabel = "N",
             description = "Send N records. Default: " + DEFAULT_RECORDS + ".")
     private Long records;

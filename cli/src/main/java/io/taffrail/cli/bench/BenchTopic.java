@@ -24,7 +24,7 @@ final class BenchTopic {
     private CommandSpec spec;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "NAME",
             defaultValue = "bench",
             converter = TopicName.class,
@@ -34,7 +34,7 @@ final class BenchTopic {
     private String topic;
 
     @Option(
-            names = "--partitions",
+            names = {"-p", "--partitions"},
             paramLabel = "N",
             description =
                     "Create the topic with N partitions. Default: the cluster's setting. Ignored if"
@@ -42,7 +42,7 @@ final class BenchTopic {
     private Integer partitions;
 
     @Option(
-            names = "--replication-factor",
+            names = {"-r", "--replication-factor"},
             paramLabel = "R",
             description =
                     "Create the topic with R replicas per partition. Default: the cluster's"

@@ -47,7 +47,7 @@ final class ProducerOptions {
     private int lingerMs;
 
     @Option(
-            names = "--compression",
+            names = {"-z", "--compression"},
             paramLabel = "CODEC",
             defaultValue = "none",
             completionCandidates = CompressionNames.class,

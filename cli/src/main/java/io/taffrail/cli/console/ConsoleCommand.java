@@ -113,7 +113,8 @@ public final class ConsoleCommand implements Callable<Integer> {
     @Option(
             names = "--key-type",
             paramLabel = "TOPIC=TYPE",
-            description = "Do the same for its keys.")
+            description =
+                    "Show and take the keys of a topic as JSON of this message type. TOPIC may end with *. Can be repeated.")
     private Map<String, String> keyTypes = Map.of();
 
     public ConsoleCommand(Streams streams, Connection connection) {

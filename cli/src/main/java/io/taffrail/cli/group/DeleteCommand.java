@@ -2,11 +2,13 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.topic.TopicName;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -26,11 +28,15 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
-    private String groupId;
+    @Parameters(
+            paramLabel = "GROUP",
+            arity = "1..*",
+            converter = GroupName.class,
+            description = "One or more groups.")
+    private List<String> groupIds;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "TOPIC",
             converter = TopicName.class,
             description =
@@ -44,6 +50,11 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.run(streams, groupIds, this::delete);
+        return ExitCode.OK;
+    }
+
+    private void delete(String groupId) throws IOException {
         connection.ask(
                 admin ->
                         topic.isEmpty()
@@ -61,6 +72,5 @@ final class DeleteCommand implements Callable<Integer> {
         }
         String part = topic.isEmpty() ? "" : "the positions in topic '" + topic + "' of ";
         streams.err().println("deleted " + part + "the group '" + groupId + "'");
-        return ExitCode.OK;
     }
 }

@@ -2,12 +2,14 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -32,8 +34,12 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "GROUP", converter = GroupName.class, description = "The group.")
-    private String groupId;
+    @Parameters(
+            paramLabel = "GROUP",
+            arity = "1..*",
+            converter = GroupName.class,
+            description = "One or more groups.")
+    private List<String> groupIds;
 
     DescribeCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -42,12 +48,16 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.show(streams, output, groupIds, this::describe);
+        return ExitCode.OK;
+    }
+
+    private void describe(String groupId) throws IOException {
         Reply<GroupDescription> group = connection.ask(admin -> admin.groups().describe(groupId));
         if (output.json()) {
             ProtoJson.print(streams.out(), group);
         } else {
             GroupTables.write(group.value(), streams.out());
         }
-        return ExitCode.OK;
     }
 }

@@ -42,7 +42,7 @@ final class ListCommand implements Callable<Integer> {
     private boolean lag;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "TOPIC",
             converter = TopicName.class,
             description = "List only groups that read TOPIC, with their lag in it.")

@@ -4,6 +4,7 @@ package io.taffrail.cli.group;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
@@ -55,14 +56,14 @@ final class ResetCommand implements Callable<Integer> {
     private Target target;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "TOPIC",
             converter = TopicName.class,
             description = "Reset only this topic. Default: all topics that the group has read.")
     private String topic = "";
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             converter = IdOption.class,
             split = ",",
@@ -80,8 +81,7 @@ final class ResetCommand implements Callable<Integer> {
                 paramLabel = "WHERE",
                 converter = StartOption.class,
                 description =
-                        "Continue here: earliest, latest, an offset, or @ followed by a time, such"
-                                + " as @2026-01-31T12:00:00Z.")
+                        "Continue here: earliest, latest, an offset, " + PointInTime.FORMS + ".")
         private StartFrom to;
 
         @Option(

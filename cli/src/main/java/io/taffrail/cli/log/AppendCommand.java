@@ -64,7 +64,7 @@ final class AppendCommand implements Callable<Integer> {
     private Path file;
 
     @Option(
-            names = "--compression",
+            names = {"-z", "--compression"},
             paramLabel = "CODEC",
             defaultValue = "none",
             completionCandidates = CompressionNames.class,
@@ -111,7 +111,7 @@ final class AppendCommand implements Callable<Integer> {
     private FlushPolicy flush;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "NAME",
             converter = TopicName.class,
             defaultValue = "log",
@@ -119,14 +119,14 @@ final class AppendCommand implements Callable<Integer> {
     private String topic;
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "N",
             defaultValue = "0",
             description = "Partition number for a new log. Default: ${DEFAULT-VALUE}.")
     private int partition;
 
     @Option(
-            names = "--key-separator",
+            names = {"-K", "--key-separator"},
             paramLabel = "S",
             converter = SeparatorOption.class,
             description =

@@ -51,13 +51,13 @@ final class CatCommand implements Callable<Integer> {
     private Long from;
 
     @Option(
-            names = "--max-records",
+            names = {"-n", "--max-records"},
             paramLabel = "N",
             description = "Stop after N records. Default: at the end of the log.")
     private long maxRecords = Long.MAX_VALUE;
 
     @Option(
-            names = {"-o", "--format", "--output"},
+            names = {"-o", "-f", "--format", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "value",
             completionCandidates = CatFormat.Names.class,
@@ -68,7 +68,7 @@ final class CatCommand implements Callable<Integer> {
     private CatFormat format;
 
     @Option(
-            names = "--key-separator",
+            names = {"-K", "--key-separator"},
             paramLabel = "S",
             converter = SeparatorOption.class,
             defaultValue = "\t",

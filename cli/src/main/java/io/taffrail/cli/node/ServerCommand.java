@@ -32,7 +32,7 @@ public final class ServerCommand implements Callable<Integer> {
     private final Streams streams;
 
     @Option(
-            names = "--config",
+            names = {"-c", "--config"},
             paramLabel = "FILE",
             description = "Read settings from this YAML file. Default: none.")
     private Path config;

@@ -3,6 +3,7 @@ package io.taffrail.cli.queue;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.topic.TopicName;
@@ -35,7 +36,7 @@ final class CreateCommand implements Callable<Integer> {
     private String queue;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             required = true,
             paramLabel = "TOPIC",
             converter = TopicName.class,
@@ -60,7 +61,7 @@ final class CreateCommand implements Callable<Integer> {
             paramLabel = "WHERE",
             converter = QueueStart.class,
             description =
-                    "Start here: earliest, latest, or @ followed by a time. Default: earliest.")
+                    "Start here: earliest, latest, " + PointInTime.FORMS + ". Default: earliest.")
     private StartFrom from = StartFrom.earliest();
 
     @Mixin private SettingOptions settings;

@@ -2,6 +2,7 @@
 package io.taffrail.cli.queue;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -9,6 +10,7 @@ import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.client.admin.QueueDescription;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -28,8 +30,12 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
-    private String queue;
+    @Parameters(
+            paramLabel = "QUEUE",
+            arity = "1..*",
+            converter = GroupName.class,
+            description = "One or more queues.")
+    private List<String> queues;
 
     DeleteCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -38,6 +44,11 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.run(streams, queues, this::delete);
+        return ExitCode.OK;
+    }
+
+    private void delete(String queue) throws IOException {
         QueueDescription last = connection.ask(admin -> admin.describeQueue(queue));
         connection.ask(admin -> admin.deleteQueue(queue));
         if (output.json()) {
@@ -53,7 +64,6 @@ final class DeleteCommand implements Callable<Integer> {
                                         QueueTables.cell(
                                                 last.deadLetters(), last.deadLettersExact())));
         EndedRedrive.warning(last).ifPresent(text -> streams.err().println(text));
-        return ExitCode.OK;
     }
 
     private static Object unfinished(QueueDescription queue) {

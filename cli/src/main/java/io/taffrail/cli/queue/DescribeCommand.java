@@ -2,6 +2,7 @@
 package io.taffrail.cli.queue;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
@@ -9,6 +10,7 @@ import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -28,8 +30,12 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
-    private String queue;
+    @Parameters(
+            paramLabel = "QUEUE",
+            arity = "1..*",
+            converter = GroupName.class,
+            description = "One or more queues.")
+    private List<String> queues;
 
     DescribeCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -38,12 +44,16 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.show(streams, output, queues, this::describe);
+        return ExitCode.OK;
+    }
+
+    private void describe(String queue) throws IOException {
         Reply<QueueDescription> described = connection.ask(admin -> admin.queues().describe(queue));
         if (output.json()) {
             ProtoJson.print(streams.out(), described);
         } else {
             QueueTables.write(described.value(), streams.out());
         }
-        return ExitCode.OK;
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.records.StartOption;
 import io.taffrail.client.StartFrom;
 import picocli.CommandLine.ITypeConverter;
@@ -13,9 +14,9 @@ import picocli.CommandLine.TypeConversionException;
 public final class QueueStart implements ITypeConverter<StartFrom> {
     @Override
     public StartFrom convert(String text) {
-        if (!text.matches("earliest|latest|@.*")) {
+        if (!text.matches("earliest|latest") && PointInTime.read(text).isEmpty()) {
             throw new TypeConversionException(
-                    "'" + text + "' is not earliest, latest, or @ followed by a time");
+                    "'" + text + "' is not earliest, latest, " + PointInTime.FORMS);
         }
         return new StartOption().convert(text);
     }

@@ -3,6 +3,7 @@ package io.taffrail.cli.queue;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
@@ -41,7 +42,7 @@ final class ResetCommand implements Callable<Integer> {
             required = true,
             paramLabel = "WHERE",
             converter = QueueStart.class,
-            description = "Continue here: earliest, latest, or @ followed by a time.")
+            description = "Continue here: earliest, latest, " + PointInTime.FORMS + ".")
     private StartFrom to;
 
     @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")

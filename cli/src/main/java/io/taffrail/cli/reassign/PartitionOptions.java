@@ -13,14 +13,14 @@ import picocli.CommandLine.Option;
 /** Options {@code --topic} and {@code --partition}, which select partitions. */
 final class PartitionOptions {
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "NAME",
             converter = TopicName.class,
             description = "Select only this topic.")
     private String topic;
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             split = ",",
             description =

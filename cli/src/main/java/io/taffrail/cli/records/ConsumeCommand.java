@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Interruption;
 import io.taffrail.cli.OptionalAnswer;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.topic.TopicName;
@@ -21,6 +22,7 @@ import io.taffrail.console.values.Decoder;
 import io.taffrail.console.values.Form;
 import io.taffrail.console.values.MessageType;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -46,8 +48,8 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "consume",
         description = {
-            "Write the records of TOPIC to stdout as they arrive, until Ctrl-C.",
-            "Records of one partition keep their order. Records of several partitions are mixed. In"
+            "Write the records of one or more topics to stdout as they arrive, until Ctrl-C.",
+            "Records of one partition keep their order. Records of several partitions or topics are mixed. In"
                     + " the format value, each record is followed by \\n. If 'produce' wrote a file"
                     + " to a single partition, --until-end returns it byte for byte. A last line"
                     + " without \\n gets one. If the connection is lost, the command reconnects,"
@@ -66,11 +68,15 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec;
 
-    @Parameters(paramLabel = "TOPIC", converter = TopicName.class, description = "The topic.")
-    private String topic;
+    @Parameters(
+            paramLabel = "TOPIC",
+            arity = "1..*",
+            converter = TopicName.class,
+            description = "One or more topics.")
+    private List<String> topics;
 
     @Option(
-            names = "--group",
+            names = {"-g", "--group"},
             paramLabel = "GROUP",
             converter = GroupName.class,
             description =
@@ -79,10 +85,10 @@ public final class ConsumeCommand implements Callable<Integer> {
     private String group;
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             description =
-                    "Read only this partition. Default: all partitions that exist when the command"
+                    "Read only this partition of each topic. Default: all partitions that exist when the command"
                             + " starts.")
     private Integer partition;
 
@@ -91,8 +97,9 @@ public final class ConsumeCommand implements Callable<Integer> {
             paramLabel = "START",
             converter = StartOption.class,
             description =
-                    "Start here in each partition: earliest, latest, an offset, or @ followed by a"
-                            + " time, such as @2026-01-01T00:00:00Z. The time can also be a number"
+                    "Start here in each partition: earliest, latest, an offset, "
+                            + PointInTime.FORMS
+                            + ". The time can also be a number"
                             + " of seconds or milliseconds since 1970, such as @1767225600."
                             + " Default: earliest.")
     private StartFrom from;
@@ -105,13 +112,13 @@ public final class ConsumeCommand implements Callable<Integer> {
     private Long tail;
 
     @Option(
-            names = "--max-records",
+            names = {"-n", "--max-records"},
             paramLabel = "N",
             description = "Stop after N records in total.")
     private long maxRecords = Long.MAX_VALUE;
 
     @Option(
-            names = "--until-end",
+            names = {"-e", "--until-end"},
             description =
                     "Stop where the partitions ended when the command started. With --group,"
                             + " stop when the group has come that far; records that arrive"
@@ -119,7 +126,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     private boolean untilEnd;
 
     @Option(
-            names = {"-o", "--format", "--output"},
+            names = {"-o", "-f", "--format", "--output"},
             paramLabel = "FORMAT",
             defaultValue = "value",
             completionCandidates = FormatNames.class,
@@ -135,7 +142,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     private String format;
 
     @Option(
-            names = "--key-separator",
+            names = {"-K", "--key-separator"},
             paramLabel = "S",
             converter = SeparatorOption.class,
             defaultValue = "\t",
@@ -154,8 +161,17 @@ public final class ConsumeCommand implements Callable<Integer> {
                     "Show each value on one line as: fields (protobuf by field numbers), text, integer, hex, or auto (whichever fits). Default: byte for byte.")
     private Form valueForm;
 
-    @Option(names = "--key-form", paramLabel = "FORM", description = "Do the same for keys.")
+    @Option(
+            names = "--key-form",
+            paramLabel = "FORM",
+            description = "Show each key in one of the forms of --value-form.")
     private Form keyForm;
+
+    @Option(
+            names = "--text-headers",
+            description =
+                    "In the format json, also show the value of each header as text, in its field valueJson. Use it to read the errors of dead letters. --value-form text and auto include this.")
+    private boolean textHeaders;
 
     public ConsumeCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -164,6 +180,7 @@ public final class ConsumeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        topics = topics.stream().distinct().toList();
         requireSense();
         RecordFormat recordFormat = recordFormat();
         try (TaffrailClient client = connection.open()) {
@@ -179,7 +196,8 @@ public final class ConsumeCommand implements Callable<Integer> {
                     Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
                 Map<PartitionRef, Long> ends = ends(client, partitions);
                 if (followsAllEnds()) {
-                    consumer.assignAll(topic, start()); // one wait for all partitions
+                    // One wait for all partitions of a topic.
+                    topics.forEach(topic -> consumer.assignAll(topic, start()));
                 } else {
                     tellOfSkipped(RecordConsumption.assign(consumer, partitions, start(), ends));
                 }
@@ -204,12 +222,10 @@ public final class ConsumeCommand implements Callable<Integer> {
                                     .formatted(from != null ? "--from" : "--tail"));
         }
         Predicate<GroupConsumer> atEnd =
-                untilEnd
-                        ? new GroupEnd(client.admin(), group, topic, ends)::isReached
-                        : member -> false;
+                untilEnd ? GroupEnd.ofAll(client.admin(), group, ends) : member -> false;
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults().withAutoCommit(false).withStart(start());
-        GroupConsumer consumer = client.newGroupConsumer(group, List.of(topic), settings);
+        GroupConsumer consumer = client.newGroupConsumer(group, topics, settings);
         // The member must leave first: after a signal, closing the interruption ends the process.
         try (Interruption interruption = Interruption.listen(streams, consumer::wakeup);
                 consumer) {
@@ -251,7 +267,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     private boolean hasPosition(TaffrailClient client) {
         return OptionalAnswer.of(client.admin().describeGroup(group)).stream()
                 .flatMap(found -> found.partitions().stream())
-                .anyMatch(each -> each.hasOffset() && each.partition().topic().equals(topic));
+                .anyMatch(each -> each.hasOffset() && topics.contains(each.partition().topic()));
     }
 
     private void requireSense() {
@@ -265,6 +281,10 @@ public final class ConsumeCommand implements Callable<Integer> {
             throw wrong(
                     "--group cannot start at an offset: first run"
                             + " 'taffrail group reset GROUP --topic TOPIC --to OFFSET'");
+        }
+        if (textHeaders && !format.equals("json")) {
+            throw wrong(
+                    "--text-headers needs --format json. In a template, {headers} is text already");
         }
         if (tail != null && from != null) {
             throw wrong("--from and --tail cannot be used together");
@@ -302,13 +322,25 @@ public final class ConsumeCommand implements Callable<Integer> {
                         decoder("value", valueForm, known.value()),
                         streams.err()::println);
         try {
-            return FormatNames.formatOf(format, keySeparator.getBytes(UTF_8), parts);
+            return FormatNames.formatOf(
+                    format,
+                    keySeparator.getBytes(UTF_8),
+                    parts,
+                    textHeaders || valueForm == Form.TEXT || valueForm == Form.AUTO);
         } catch (IllegalArgumentException e) {
             throw wrong("--format: " + e.getMessage());
         }
     }
 
     private List<PartitionRef> partitions(TaffrailClient client) throws IOException {
+        List<PartitionRef> all = new ArrayList<>();
+        for (String topic : topics) {
+            all.addAll(partitions(client, topic));
+        }
+        return all;
+    }
+
+    private List<PartitionRef> partitions(TaffrailClient client, String topic) throws IOException {
         OptionalInt wanted = partition == null ? OptionalInt.empty() : OptionalInt.of(partition);
         int count = TopicCheck.requirePartition(client.admin(), topic, wanted).partitionCount();
         return partition != null

@@ -14,13 +14,20 @@ final class FormatNames implements Iterable<String> {
     }
 
     /** Returns the format for a name or a template. */
-    static RecordFormat formatOf(String text, byte[] keySeparator, ShownPart.Both parts) {
+    static RecordFormat formatOf(
+            String text, byte[] keySeparator, ShownPart.Both parts, boolean textHeaders) {
         return switch (text) {
             case "value" -> RecordTemplate.parse("{value}", parts);
             case "key-value" -> keyValue(keySeparator, parts);
-            case "json" -> new JsonFormat(parts);
+            case "json" -> new JsonFormat(parts, textHeaders);
             case "base64" -> RecordTemplate.parse("{value:base64}", parts);
             default -> {
+                if (text.matches("beginning|start|earliest|end|latest|-?[0-9]+|s?@.*")) {
+                    // In kcat and rpk, -o is the offset.
+                    throw new IllegalArgumentException(
+                            "'%s' is not a format. To choose where to start, use --from or --tail"
+                                    .formatted(text));
+                }
                 if (text.indexOf('{') < 0) {
                     throw new IllegalArgumentException(
                             "'%s' is not one of %s, and not a template with a field in braces"

@@ -73,14 +73,14 @@ final class GroupConsumption {
         RecordFormat.Sink sink = format.to(buffered);
         List<CompletableFuture<Void>> commits = List.of();
         while (written < maxRecords && !stopped.getAsBoolean()) {
-            Map<Integer, ConsumerRecord> last = new HashMap<>(); // of each partition
+            Map<PartitionRef, ConsumerRecord> last = new HashMap<>();
             for (ConsumerRecord record : consumer.poll(WAIT)) {
                 if (written == maxRecords) {
                     break;
                 }
                 sink.write(record);
                 written++;
-                if (last.put(record.partition(), record) == null) {
+                if (last.put(record.partitionRef(), record) == null) {
                     starts.putIfAbsent(record.partitionRef(), record.offset());
                 }
             }

@@ -13,6 +13,7 @@ import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.LogError;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -66,15 +68,33 @@ final class GroupEnd {
         }
     }
 
-    GroupEnd(Admin admin, String groupId, String topic, Map<PartitionRef, Long> ends) {
+    private GroupEnd(Admin admin, String groupId, String topic, Map<PartitionRef, Long> ends) {
         this.admin = admin;
         this.groupId = groupId;
         this.topic = topic;
         this.ends = new HashMap<>(ends);
     }
 
-    /** Returns whether the member may stop. Called when all polled records are written. */
-    boolean isReached(GroupConsumer member) {
+    /**
+     * Returns a test of whether a member may stop, because the ends of all topics are reached. Call
+     * it when all polled records are written.
+     */
+    static Predicate<GroupConsumer> ofAll(
+            Admin admin, String groupId, Map<PartitionRef, Long> ends) {
+        Map<String, Map<PartitionRef, Long>> byTopic = new HashMap<>();
+        ends.forEach(
+                (partition, end) ->
+                        byTopic.computeIfAbsent(partition.topic(), topic -> new HashMap<>())
+                                .put(partition, end));
+        List<GroupEnd> open = new ArrayList<>();
+        byTopic.forEach((topic, own) -> open.add(new GroupEnd(admin, groupId, topic, own)));
+        return member -> {
+            open.removeIf(end -> end.isReached(member));
+            return open.isEmpty();
+        };
+    }
+
+    private boolean isReached(GroupConsumer member) {
         Set<PartitionRef> own = member.assignment();
         ends.entrySet()
                 .removeIf(

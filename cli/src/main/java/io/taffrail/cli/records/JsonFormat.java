@@ -11,6 +11,7 @@ import io.taffrail.model.batch.RecordHeader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Format for records as JSON of the message {@code ConsumedRecord}, with topic and partition. Bytes
@@ -18,14 +19,22 @@ import java.nio.ByteBuffer;
  */
 public final class JsonFormat implements RecordFormat {
     private final ShownPart.Both parts;
+    private final boolean textHeaders;
 
-    JsonFormat(ShownPart.Both parts) {
+    /**
+     * Creates the format.
+     *
+     * @param textHeaders whether a header that is UTF-8 also gets {@code valueJson}. It keeps
+     *     {@code value}, which scripts read.
+     */
+    JsonFormat(ShownPart.Both parts, boolean textHeaders) {
         this.parts = parts;
+        this.textHeaders = textHeaders;
     }
 
     /** Returns a writer of this format for the console's downloads. */
     public static RecordSink export(OutputStream out) throws IOException {
-        return new JsonFormat(ShownPart.Both.RAW).to(out)::write;
+        return new JsonFormat(ShownPart.Both.RAW, false).to(out)::write;
     }
 
     @Override
@@ -54,6 +63,9 @@ public final class JsonFormat implements RecordFormat {
             json.writeStartObject();
             json.writeStringField("key", header.key());
             json.writeBinaryField("value", bytes);
+            if (textHeaders && RecordMaker.isUtf8(bytes)) {
+                json.writeStringField("valueJson", new String(bytes, StandardCharsets.UTF_8));
+            }
             json.writeEndObject();
         }
         json.writeEndArray();

@@ -2,7 +2,6 @@
 package io.taffrail.cli.records;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -11,20 +10,16 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.client.ProducerRecord;
-import io.taffrail.console.values.JsonLayout;
-import io.taffrail.console.values.MessageType;
 import io.taffrail.model.batch.RecordHeader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
 import java.util.HashSet;
-import java.util.HexFormat;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -35,7 +30,7 @@ import java.util.regex.Pattern;
  * because a misspelt {@code value} would otherwise store a tombstone.
  */
 final class JsonRecordReader {
-    private static final JsonFactory JSON =
+    static final JsonFactory JSON =
             JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
                     // The length of a line is limited already.
@@ -51,8 +46,6 @@ final class JsonRecordReader {
 
     /** Words and numbers. Some, such as "paid", are valid base64, but seldom decode to text. */
     private static final Pattern WORD = Pattern.compile("[A-Za-z][a-z0-9]*|[A-Z]+|[0-9]+");
-
-    private static final Pattern HEX = Pattern.compile("[0-9a-f]{8,}");
 
     private final String topic;
     private final RecordTypes types;
@@ -100,8 +93,8 @@ final class JsonRecordReader {
 
     private ProducerRecord record(JsonParser json) throws IOException {
         doubts.clear();
-        Part key = new Part("key", types.key());
-        Part value = new Part("value", types.value());
+        JsonPart key = new JsonPart("key", types.key());
+        JsonPart value = new JsonPart("value", types.value());
         List<RecordHeader> headers = List.of();
         OptionalLong timestampMs = OptionalLong.empty();
         Set<String> seen = new HashSet<>();
@@ -118,8 +111,11 @@ final class JsonRecordReader {
                 case "keyForm" -> key.readForm(json);
                 case "valueForm" -> value.readForm(json);
                 case "keyError", "valueError" -> json.skipChildren();
-                case "key" -> key.bytes = bytes(json, "key", "For text, use keyJson");
-                case "value" -> value.bytes = bytes(json, "value", "For text, use valueJson");
+                case "key" -> key.setBytes(bytes(json, "key", "For text, use keyJson"));
+                case "value" -> value.setBytes(bytes(json, "value", "For text, use valueJson"));
+                case "keyBase64" -> key.setOriginal(bytes(json, field, "Only 'consume' writes it"));
+                case "valueBase64" ->
+                        value.setOriginal(bytes(json, field, "Only 'consume' writes it"));
                 case "headers" -> headers = headers(json);
                 case "timestampMs", "timestamp_ms" -> timestampMs = timestampMs(json);
                 case "topic", "partition", "offset" -> skipPlace(json);
@@ -158,86 +154,6 @@ final class JsonRecordReader {
                             + " has no effect: records are appended to TOPIC, in the partition that their key or --partition chooses");
         }
         json.skipChildren();
-    }
-
-    /** Key or value of the current object, whose fields may come in any order. */
-    private static final class Part {
-        private final String name;
-        private final Optional<MessageType> type;
-        private byte[] bytes;
-        private String text;
-        private boolean isOtherJson;
-        private String form = "";
-
-        Part(String name, Optional<MessageType> type) {
-            this.name = name;
-            this.type = type;
-        }
-
-        void readJson(JsonParser json) throws IOException {
-            if (type.isPresent()) {
-                bytes = RecordTypes.encode(name, type, copyOfValue(json));
-            } else if (json.hasToken(JsonToken.VALUE_STRING)) {
-                text = json.getText();
-            } else {
-                isOtherJson = true;
-                json.skipChildren();
-            }
-        }
-
-        void readForm(JsonParser json) throws IOException {
-            form = json.getText();
-            require(form.equals("text") || form.equals("hex"), name + "Form must be text or hex");
-        }
-
-        /** Returns a warning if the text may come from an export that has lost its form. */
-        Optional<String> doubt() {
-            return text != null
-                            && form.isEmpty()
-                            && text.length() % 2 == 0
-                            && HEX.matcher(text).matches()
-                    ? Optional.of(
-                            "%1$sJson looks like hex, but is stored as text. Set %1$sForm to hex or text"
-                                    .formatted(name))
-                    : Optional.empty();
-        }
-
-        byte[] stored(boolean needsForm) throws InvalidRecordException {
-            if (isOtherJson) {
-                throw needsType();
-            }
-            if (text == null) {
-                if (!form.isEmpty() && type.isEmpty()) {
-                    throw new InvalidRecordException("%1$sForm needs %1$sJson".formatted(name));
-                }
-                return bytes;
-            }
-            if (form.isEmpty() && needsForm) {
-                throw needsType(); // the JSON of some message types is a string
-            }
-            require(
-                    StandardCharsets.UTF_8.newEncoder().canEncode(text),
-                    name + "Json is not valid Unicode");
-            return form.equals("hex")
-                    ? HexFormat.of().parseHex(text)
-                    : text.getBytes(StandardCharsets.UTF_8);
-        }
-
-        private InvalidRecordException needsType() {
-            return new InvalidRecordException(
-                    "%1$sJson needs --descriptors and --%1$s-type, unless it is a string and %1$sForm is text or hex. For an exact copy, consume without --%1$s-form"
-                            .formatted(name));
-        }
-    }
-
-    private static byte[] copyOfValue(JsonParser json) throws IOException {
-        ByteArrayOutputStream text = new ByteArrayOutputStream();
-        try (JsonGenerator copy = JSON.createGenerator(text)) {
-            do {
-                JsonLayout.copyToken(json, copy);
-            } while (!copy.getOutputContext().inRoot() && json.nextToken() != null);
-        }
-        return text.toByteArray();
     }
 
     /** Returns null for null. Requires the padding, because most words are base64 without it. */
@@ -289,24 +205,38 @@ final class JsonRecordReader {
     }
 
     private RecordHeader header(JsonParser json) throws IOException {
-        String rule = "a header must be an object with the strings key and value";
+        String rule =
+                "a header must be an object with the strings key and value (base64) or valueJson (text)";
         require(json.hasToken(JsonToken.START_OBJECT), rule);
         String key = null;
         byte[] value = null;
+        byte[] text = null;
         for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
             json.nextToken();
             if (field.equals("value")) {
-                value = bytes(json, "the value of a header", "For text, use --header");
+                value = bytes(json, "the value of a header", "For text, use --header or valueJson");
+            } else if (field.equals("valueJson")) {
+                require(json.hasToken(JsonToken.VALUE_STRING), rule);
+                require(
+                        StandardCharsets.UTF_8.newEncoder().canEncode(json.getText()),
+                        "valueJson of a header is not valid Unicode");
+                text = json.getText().getBytes(StandardCharsets.UTF_8);
             } else {
                 require(field.equals("key") && json.hasToken(JsonToken.VALUE_STRING), rule);
                 key = json.getText();
             }
         }
         require(key != null, rule);
+        if (text != null) {
+            require(
+                    value == null || Arrays.equals(value, text),
+                    "value and valueJson of the header '" + key + "' differ: remove one of them");
+            return RecordHeader.of(key, text);
+        }
         return RecordHeader.of(key, value == null ? new byte[0] : value);
     }
 
-    private static void require(boolean valid, String rule) throws InvalidRecordException {
+    static void require(boolean valid, String rule) throws InvalidRecordException {
         if (!valid) {
             throw new InvalidRecordException(rule);
         }

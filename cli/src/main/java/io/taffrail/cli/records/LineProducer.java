@@ -13,8 +13,10 @@ import io.taffrail.cli.records.LineReader.LineTooLongException;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -35,6 +37,7 @@ public final class LineProducer {
     private final Answers answers;
     private final ProgressLine progress;
     private long sentBytes;
+    private boolean beginsDocument;
     private List<String> remarks = List.of();
 
     public LineProducer(Streams streams, Producer producer, RecordMaker maker) {
@@ -59,10 +62,11 @@ public final class LineProducer {
      * @throws CommandFailedException with the first line that is not stored
      */
     public long sendLines(InputStream in) throws IOException, InterruptedException {
-        int maxLineBytes = maker.readsJson() ? MAX_LINE_BYTES / 3 * 4 : MAX_LINE_BYTES; // base64
+        int maxLineBytes = maxInputBytes();
         LineReader lines = new LineReader(in, maxLineBytes, maker.readsText());
         try {
             while (answers.firstFailure().isEmpty() && lines.next()) {
+                beginsDocument |= lines.lineNumber() == 1 && isOpeningBracket(lines.line());
                 if (maker.readsJson() && lines.isBlank()) {
                     answers.skip();
                     sentBytes += lines.inputBytes();
@@ -81,6 +85,42 @@ public final class LineProducer {
         }
         requireAllStored("line");
         return answers.acknowledged();
+    }
+
+    private int maxInputBytes() {
+        return maker.readsJson() ? MAX_LINE_BYTES / 3 * 4 : MAX_LINE_BYTES; // base64
+    }
+
+    private static boolean isOpeningBracket(ByteBuffer line) {
+        return line.remaining() <= 2
+                && UTF_8.decode(line.duplicate()).toString().matches("[{\\[]\r?");
+    }
+
+    /**
+     * Sends all of the input as one record.
+     *
+     * @throws CommandFailedException if it is not stored
+     */
+    void sendWhole(InputStream in) throws IOException, InterruptedException {
+        // FileInputStream.readNBytes seeks in some versions of Java, which fails for a pipe.
+        byte[] whole = new BufferedInputStream(in).readNBytes(maxInputBytes() + 1);
+        if (whole.length > maxInputBytes()) {
+            answers.failNext("it is longer than " + maxInputBytes() + " bytes");
+        } else {
+            sendText(whole);
+        }
+        finish();
+        Optional<Answers.Failure> failure = answers.firstFailure();
+        if (failure.isPresent()) {
+            throw new CommandFailedException(
+                    "the record is not %s: %s"
+                            .formatted(
+                                    failure.get().maybeStored()
+                                            ? "acknowledged, but may be stored"
+                                            : "stored",
+                                    failure.get().cause().getMessage()),
+                    failure.get().cause());
+        }
     }
 
     /**
@@ -104,16 +144,19 @@ public final class LineProducer {
     void sendTexts(List<String> texts) throws IOException, InterruptedException {
         for (String text : texts) {
             if (answers.firstFailure().isEmpty()) {
-                byte[] value = text.getBytes(UTF_8);
-                try {
-                    send(maker.ofText(value), value.length);
-                } catch (InvalidRecordException e) {
-                    answers.failNext(e.getMessage());
-                }
+                sendText(text.getBytes(UTF_8));
             }
         }
         finish();
         requireAllStored("message");
+    }
+
+    private void sendText(byte[] text) throws InterruptedException {
+        try {
+            send(maker.ofText(text), text.length);
+        } catch (InvalidRecordException e) {
+            answers.failNext(e.getMessage());
+        }
     }
 
     private void finish() throws InterruptedException {
@@ -184,6 +227,10 @@ public final class LineProducer {
         if (maker.keysNotUtf8() > 0) {
             text.append("\nlines whose key is not UTF-8 and is stored unchanged: ")
                     .append(maker.keysNotUtf8());
+        }
+        if (beginsDocument) {
+            text.append(
+                    "\nthe input looks like indented JSON, and each line became a record. To store it as one record, use --whole-file");
         }
         remarks.forEach(remark -> text.append('\n').append(remark));
         return text.toString();

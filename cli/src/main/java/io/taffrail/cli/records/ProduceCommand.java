@@ -26,13 +26,16 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
+import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -80,7 +83,13 @@ public final class ProduceCommand implements Callable<Integer> {
     private List<String> messages = List.of();
 
     @Option(
-            names = "--format",
+            names = "--whole-file",
+            description =
+                    "Append all of FILE, or of stdin, as one record, such as an indented JSON document or an image. Default: one record for each line.")
+    private boolean wholeFile;
+
+    @Option(
+            names = {"-f", "--format"},
             paramLabel = "FORMAT",
             defaultValue = "value",
             description =
@@ -91,11 +100,14 @@ public final class ProduceCommand implements Callable<Integer> {
 
     @Mixin private TypeOptions types;
 
-    @Option(names = "--key", paramLabel = "K", description = "Use this key for every record.")
+    @Option(
+            names = {"-k", "--key"},
+            paramLabel = "K",
+            description = "Use this key for every record.")
     private String key;
 
     @Option(
-            names = "--key-separator",
+            names = {"-K", "--key-separator"},
             paramLabel = "S",
             converter = SeparatorOption.class,
             description =
@@ -106,13 +118,14 @@ public final class ProduceCommand implements Callable<Integer> {
     private String keySeparator;
 
     @Option(
-            names = "--header",
+            names = {"-H", "--header"},
             paramLabel = "NAME=VALUE",
-            description = "Add this header to every record. Can be repeated; the order is kept.")
+            description =
+                    "Add this header to every record. NAME:VALUE works too, if it contains no =. Can be repeated; the order is kept.")
     private List<String> headers = List.of();
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             description =
                     "Write to this partition. Default: chosen by the key, or any if there is no"
@@ -129,7 +142,7 @@ public final class ProduceCommand implements Callable<Integer> {
     private String nullText;
 
     @Option(
-            names = "--compression",
+            names = {"-z", "--compression"},
             paramLabel = "CODEC",
             defaultValue = "none",
             completionCandidates = CompressionNames.class,
@@ -159,13 +172,20 @@ public final class ProduceCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE}.")
     private int timeoutSeconds;
 
-    public ProduceCommand(Streams streams, Connection connection) {
+    private ProduceCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
     }
 
+    public static CommandLine commandLine(Streams streams, Connection connection) {
+        // Keys and messages are any text. Otherwise picocli would refuse --key -bX3 because of -b.
+        return new CommandLine(new ProduceCommand(streams, connection))
+                .setAllowOptionsAsOptionParameters(true);
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
+        refuseOptionAsValue();
         RecordMaker maker = maker();
         ProducerSettings settings =
                 ProducerSettings.defaults()
@@ -188,6 +208,23 @@ public final class ProduceCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
+    /** Refuses {@code --key --whole-file}, in which the key was forgotten. */
+    private void refuseOptionAsValue() {
+        List<String> words = spec.root().commandLine().getParseResult().originalArgs();
+        Map<String, OptionSpec> options = spec.optionsMap();
+        for (int n = 0; n + 1 < words.size(); n++) {
+            OptionSpec option = options.get(words.get(n));
+            String next = words.get(n + 1);
+            if (option != null
+                    && option.arity().min() > 0
+                    && options.containsKey(next.split("=", 2)[0])) {
+                throw wrong(
+                        "%1$s needs a value, but the option '%2$s' follows. If that is the value, write %1$s=%2$s"
+                                .formatted(option.longestName(), next));
+            }
+        }
+    }
+
     private InputStream input() throws IOException {
         try {
             return InputFile.open(Optional.ofNullable(file), streams.in());
@@ -206,7 +243,9 @@ public final class ProduceCommand implements Callable<Integer> {
     }
 
     private void send(LineProducer lines, InputStream in) throws IOException, InterruptedException {
-        if (messages.isEmpty()) {
+        if (wholeFile) {
+            lines.sendWhole(in);
+        } else if (messages.isEmpty()) {
             lines.sendLines(in);
         } else {
             lines.sendTexts(messages);
@@ -232,6 +271,9 @@ public final class ProduceCommand implements Callable<Integer> {
         }
         if (!messages.isEmpty() && file != null) {
             throw wrong("--message and FILE cannot be used together");
+        }
+        if (wholeFile && (!messages.isEmpty() || keySeparator != null || nullText != null)) {
+            throw wrong("--whole-file cannot be used with --message, --key-separator or --null");
         }
         if (format == InputFormat.JSON
                 && (key != null || keySeparator != null || nullText != null)) {
@@ -269,14 +311,19 @@ public final class ProduceCommand implements Callable<Integer> {
     private List<RecordHeader> parsedHeaders() {
         List<RecordHeader> parsed = new ArrayList<>();
         for (String header : headers) {
-            int equals = header.indexOf('=');
-            if (equals < 1) {
+            // Only = separates in a header that has one, because names may contain colons.
+            String[] parts = header.split(header.contains("=") ? "=" : ": ?", 2);
+            if (parts.length < 2 || parts[0].isEmpty()) {
                 throw wrong("--header '" + header + "' is not NAME=VALUE");
             }
-            parsed.add(
-                    RecordHeader.of(
-                            header.substring(0, equals),
-                            header.substring(equals + 1).getBytes(UTF_8)));
+            if (parts[0].contains(":")) {
+                streams.err()
+                        .warn(
+                                "--header gets the name '"
+                                        + parts[0]
+                                        + "', because the name ends at the first =");
+            }
+            parsed.add(RecordHeader.of(parts[0], parts[1].getBytes(UTF_8)));
         }
         return parsed;
     }

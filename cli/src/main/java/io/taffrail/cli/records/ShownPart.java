@@ -88,6 +88,11 @@ final class ShownPart {
         } else if (decoded instanceof Decoder.Json shown) {
             json.writeFieldName(name + "Json");
             json.writeRawValue(PlainText.line(shown.text()));
+            // Without a type, the JSON does not say how wide a number is. 'produce' needs the
+            // bytes.
+            if (decoder.get().type().isEmpty()) {
+                json.writeBinaryField(name + "Base64", bytes);
+            }
         } else {
             json.writeStringField(name + "Json", text(decoded, bytes));
             // Without this, 'produce' could not tell the text "cafe" from two bytes in hex.
@@ -95,6 +100,8 @@ final class ShownPart {
                 json.writeStringField(name + "Form", "hex");
             } else if (RecordMaker.isUtf8(bytes)) {
                 json.writeStringField(name + "Form", "text");
+            } else {
+                json.writeBinaryField(name + "Base64", bytes);
             }
         }
     }

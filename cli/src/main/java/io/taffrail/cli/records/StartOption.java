@@ -3,10 +3,11 @@ package io.taffrail.cli.records;
 
 import io.taffrail.cli.PointInTime;
 import io.taffrail.client.StartFrom;
+import java.util.OptionalLong;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converter for a position: earliest, latest, an offset, or a time after @. */
+/** Converter for a position: earliest, latest, an offset, an age, or a time after @. */
 public final class StartOption implements ITypeConverter<StartFrom> {
     @Override
     public StartFrom convert(String text) {
@@ -16,21 +17,14 @@ public final class StartOption implements ITypeConverter<StartFrom> {
         if (text.equals("latest")) {
             return StartFrom.latest();
         }
-        if (text.startsWith("@")) {
-            return StartFrom.timestampMs(timestampMs(text.substring(1)));
-        }
         if (text.matches("[0-9]{1,18}")) {
             return StartFrom.offset(Long.parseLong(text));
         }
-        throw new TypeConversionException(
-                "'" + text + "' is not earliest, latest, an offset, or @ followed by a time");
-    }
-
-    private static long timestampMs(String text) {
-        try {
-            return PointInTime.parseMillis(text);
-        } catch (IllegalArgumentException e) {
-            throw new TypeConversionException(e.getMessage());
+        OptionalLong time = PointInTime.read(text);
+        if (time.isEmpty()) {
+            throw new TypeConversionException(
+                    "'" + text + "' is not earliest, latest, an offset, " + PointInTime.FORMS);
         }
+        return StartFrom.timestampMs(time.getAsLong());
     }
 }

@@ -18,7 +18,10 @@ final class TypeOptions {
                     "Convert between JSON and values of this protobuf message type, such as shop.v1.Order.")
     private String value;
 
-    @Option(names = "--key-type", paramLabel = "TYPE", description = "Do the same for keys.")
+    @Option(
+            names = "--key-type",
+            paramLabel = "TYPE",
+            description = "Convert between JSON and keys of this protobuf message type.")
     private String key;
 
     RecordTypes read() throws IOException {

@@ -56,13 +56,13 @@ final class AlterCommand implements Callable<Integer> {
     private String name;
 
     @Option(
-            names = "--partitions",
+            names = {"-p", "--partitions"},
             paramLabel = "N",
             description = "Increase the number of partitions to N.")
     private Integer partitions;
 
     @Option(
-            names = "--replication-factor",
+            names = {"-r", "--replication-factor"},
             paramLabel = "R",
             description =
                     "Change the number of replicas of each partition to R. New replicas are"
@@ -77,7 +77,7 @@ final class AlterCommand implements Callable<Integer> {
     private boolean watch;
 
     @Option(
-            names = "--config",
+            names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
             description =
                     "Change a setting, such as retention.ms=7d or segment.bytes=512MiB. Can be"

@@ -2,6 +2,7 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
@@ -14,6 +15,8 @@ import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -29,7 +32,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "create",
         description = {
-            "Create a topic.",
+            "Create one or more topics.",
             "Settings that are not given follow the cluster's defaults. 'topic describe' shows all"
                     + " settings, such as retention.ms or cleanup.policy."
         })
@@ -41,23 +44,27 @@ final class CreateCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
-    private String name;
+    @Parameters(
+            paramLabel = "NAME",
+            arity = "1..*",
+            converter = TopicName.class,
+            description = "One or more topics.")
+    private List<String> names;
 
     @Option(
-            names = "--partitions",
+            names = {"-p", "--partitions"},
             paramLabel = "N",
             description = "Create N partitions. Default: the cluster's setting.")
     private Integer partitions;
 
     @Option(
-            names = "--replication-factor",
+            names = {"-r", "--replication-factor"},
             paramLabel = "R",
             description = "Create R replicas of each partition. Default: the cluster's setting.")
     private Integer replicationFactor;
 
     @Option(
-            names = "--config",
+            names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
             description =
                     "Set a setting of this topic, such as retention.ms=7d or segment.bytes=512MiB."
@@ -76,14 +83,16 @@ final class CreateCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        NewTopic topic = newTopic();
+        Map<String, NewTopic> topics = new HashMap<>();
+        names.forEach(name -> topics.put(name, newTopic(name)));
         try (TaffrailClient client = connection.open()) {
-            create(RemoteAdmin.of(client.admin()), topic);
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            EachName.run(streams, names, name -> create(admin, name, topics.get(name)));
         }
         return ExitCode.OK;
     }
 
-    private void create(RemoteAdmin admin, NewTopic topic) throws IOException {
+    private void create(RemoteAdmin admin, String name, NewTopic topic) throws IOException {
         try {
             Reply<TopicDescription> created =
                     TaffrailClient.await(admin.topics().createTopic(topic));
@@ -99,7 +108,7 @@ final class CreateCommand implements Callable<Integer> {
         }
     }
 
-    private NewTopic newTopic() {
+    private NewTopic newTopic(String name) {
         NewTopic topic = NewTopic.named(name).withConfigs(plainConfigs());
         if (partitions != null) {
             topic = topic.withPartitionCount(atLeastOne("--partitions", partitions));

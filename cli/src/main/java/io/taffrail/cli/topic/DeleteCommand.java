@@ -2,6 +2,7 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -10,6 +11,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.model.TopicId;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -20,7 +22,7 @@ import picocli.CommandLine.Parameters;
 /** {@code taffrail topic delete}. */
 @Command(
         name = "delete",
-        description = "Delete a topic and all its records, without asking for confirmation.")
+        description = "Delete topics and all their records, without asking for confirmation.")
 final class DeleteCommand implements Callable<Integer> {
     private static final Duration DESCRIBE_AT_MOST = Duration.ofSeconds(6);
 
@@ -29,8 +31,12 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
-    private String name;
+    @Parameters(
+            paramLabel = "NAME",
+            arity = "1..*",
+            converter = TopicName.class,
+            description = "One or more topics.")
+    private List<String> names;
 
     DeleteCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -39,9 +45,14 @@ final class DeleteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.run(streams, names, this::delete);
+        return ExitCode.OK;
+    }
+
+    private void delete(String name) throws IOException {
         QueueLosses losses = new QueueLosses(connection, streams, name);
         losses.prepare();
-        Optional<String> objects = noteOnObjects();
+        Optional<String> objects = noteOnObjects(name);
         TopicId deleted = connection.ask(admin -> admin.deleteTopic(name));
         if (output.json()) {
             JsonLines.print(
@@ -54,11 +65,10 @@ final class DeleteCommand implements Callable<Integer> {
         streams.err().println("deleted the topic '" + name + "', id " + deleted);
         objects.ifPresent(note -> streams.err().println(note));
         losses.warnOfDeletion();
-        return ExitCode.OK;
     }
 
     /** Never fails, because a topic that cannot be described must still be deletable. */
-    private Optional<String> noteOnObjects() {
+    private Optional<String> noteOnObjects(String name) {
         try (TaffrailClient client = connection.open(DESCRIBE_AT_MOST)) {
             return TaffrailClient.await(client.admin().describeTopic(name))
                     .tierId()
@@ -70,7 +80,10 @@ final class DeleteCommand implements Callable<Integer> {
 
     private static String noteOnTier(String tier) {
         return ("Its objects in the store are deleted too, unless another cluster has taken them over: the tier %s, and all tiers that it took over."
-                        + " Other clusters that read them lose these records. To undelete, put the objects back and run 'taffrail topic restore' with --take-over. Records that were not uploaded do not come back.")
+                        + " Other clusters that read them lose these records."
+                        + " The deletion continues in the background, and also takes a backup that you copy back before it has ended."
+                        + " To undelete, wait until 'taffrail tier list STORE' no longer shows the tier, put the objects back, and run 'taffrail topic restore' with --take-over."
+                        + " Records that were not uploaded do not come back.")
                 .formatted(tier);
     }
 }

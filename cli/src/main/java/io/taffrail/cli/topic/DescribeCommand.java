@@ -2,12 +2,14 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -32,8 +34,12 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
-    @Parameters(paramLabel = "NAME", converter = TopicName.class, description = "The topic.")
-    private String name;
+    @Parameters(
+            paramLabel = "NAME",
+            arity = "1..*",
+            converter = TopicName.class,
+            description = "One or more topics.")
+    private List<String> names;
 
     DescribeCommand(Streams streams, Connection connection) {
         this.streams = streams;
@@ -42,6 +48,11 @@ final class DescribeCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        EachName.show(streams, output, names, this::describe);
+        return ExitCode.OK;
+    }
+
+    private void describe(String name) throws IOException {
         Reply<TopicDescription> topic =
                 connection.ask(admin -> admin.topics().describeTopic(name, true));
         if (output.json()) {
@@ -49,6 +60,5 @@ final class DescribeCommand implements Callable<Integer> {
         } else {
             TopicTables.write(topic.value(), streams.out());
         }
-        return ExitCode.OK;
     }
 }

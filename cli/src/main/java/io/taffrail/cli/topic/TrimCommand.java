@@ -3,6 +3,7 @@ package io.taffrail.cli.topic;
 
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
@@ -53,7 +54,7 @@ final class TrimCommand implements Callable<Integer> {
     private String name;
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             split = ",",
             description =
@@ -68,8 +69,9 @@ final class TrimCommand implements Callable<Integer> {
             converter = TrimPoint.Converter.class,
             description =
                     "Delete all records before this point. It is an offset up to the high"
-                            + " watermark, an age such as 7d or 12h, or @ followed by a time, such"
-                            + " as @2026-01-31T12:00:00Z. latest deletes all records that can be"
+                            + " watermark, "
+                            + PointInTime.FORMS
+                            + ". latest deletes all records that can be"
                             + " read now. With an age or a time, the first record of that time or"
                             + " later is kept, and all records after it.")
     private TrimPoint before;

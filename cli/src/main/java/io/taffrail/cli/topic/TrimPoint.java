@@ -2,14 +2,11 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.PointInTime;
-import io.taffrail.cli.Units;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
-import io.taffrail.model.config.Quantity;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,26 +31,12 @@ record TrimPoint(OptionalLong offset, OptionalLong timestampMs) {
             if (text.matches("[0-9]{1,18}")) {
                 return new TrimPoint(OptionalLong.of(Long.parseLong(text)), OptionalLong.empty());
             }
-            if (Quantity.hasUnit(text)) {
-                Duration age = new Units.Age().convert(text);
-                return at(Math.max(0, System.currentTimeMillis() - age.toMillis()));
+            OptionalLong time = PointInTime.read(text);
+            if (time.isEmpty()) {
+                throw new TypeConversionException(
+                        "'" + text + "' is not an offset, latest, " + PointInTime.FORMS);
             }
-            try {
-                if (text.startsWith("@")) {
-                    return at(PointInTime.parseMillis(text.substring(1)));
-                }
-            } catch (IllegalArgumentException e) {
-                throw new TypeConversionException(e.getMessage());
-            }
-            throw new TypeConversionException(
-                    "'"
-                            + text
-                            + "' is not an offset, latest, an age such as 7d, or @ followed by a"
-                            + " time");
-        }
-
-        private static TrimPoint at(long timestampMs) {
-            return new TrimPoint(OptionalLong.empty(), OptionalLong.of(timestampMs));
+            return new TrimPoint(OptionalLong.empty(), time);
         }
     }
 

@@ -43,7 +43,7 @@ final class AbortCommand implements Callable<Integer> {
     private long writerId;
 
     @Option(
-            names = "--group",
+            names = {"-g", "--group"},
             paramLabel = "GROUP",
             converter = GroupName.class,
             description = "The group of the writer.")
@@ -56,14 +56,14 @@ final class AbortCommand implements Callable<Integer> {
     private boolean force;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "TOPIC",
             converter = TopicName.class,
             description = "With --force: abort in this topic.")
     private String topic;
 
     @Option(
-            names = "--partition",
+            names = {"-p", "--partition"},
             paramLabel = "P",
             converter = IdOption.class,
             description = "With --force: abort in this partition.")

@@ -29,7 +29,7 @@ final class ListCommand implements Callable<Integer> {
     @Mixin private OutputOption output;
 
     @Option(
-            names = "--group",
+            names = {"-g", "--group"},
             paramLabel = "GROUP",
             converter = GroupName.class,
             description = "List only the transactions of GROUP.")

@@ -45,6 +45,24 @@ class WantedFileTest {
         assertThat(read(text, UTF_16)).isEqualTo(wanted);
     }
 
+    @ParameterizedTest
+    @CsvSource({"False,false", "TRUE,true", "True,true", "FALSE,false"})
+    void readsTheBooleansOfYaml(String text, boolean value) throws Exception {
+        Wanted wanted =
+                read(
+                        """
+                        topics: {t: {config: {unclean.leader.election.enable: %1$s}}}
+                        queues: {q: {topic: t, ordered: %1$s, from: 1h}}
+                        """
+                                .formatted(text),
+                        UTF_8);
+
+        assertThat(wanted.topics().get(0).value().config())
+                .containsEntry(
+                        "unclean.leader.election.enable", new At<>(1, String.valueOf(value)));
+        assertThat(wanted.queues().get(0).value().ordered()).contains(value);
+    }
+
     /** A semicolon stands for a line break. */
     @ParameterizedTest
     @CsvSource(

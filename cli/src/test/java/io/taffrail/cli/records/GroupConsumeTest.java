@@ -98,4 +98,16 @@ class GroupConsumeTest {
                         "t-0 at offset 0",
                         "--max-records");
     }
+
+    @Test
+    void commitsPartitionsWithTheSameNumberInSeveralTopics() {
+        cluster.createTopic("u", 1);
+        produce("a\nb\n");
+        Cli.run("produce", "u", "--message", "c", "--bootstrap", cluster.bootstrap());
+
+        assertThat(Cli.run(consume("u", "--until-end")).lines())
+                .containsExactlyInAnyOrder("a", "b", "c");
+        assertThat(committed()).isEqualTo(2);
+        assertThat(cluster.logs().groups().committed("u", 0)).isEqualTo(1);
+    }
 }

@@ -9,6 +9,7 @@ import io.taffrail.cli.fake.FakeAdminCluster;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -125,6 +126,8 @@ class JsonInputTest {
                     {"valueJson":"0a","partition":0,"offset":1} | valueJson needs
                     {"valueJson":"a","leaderEpoch":0} | valueJson needs
                     {"value":"","valueForm":"text"} | valueForm needs
+                    {"valueJson":6,"valueBase64":"AAU="} | is not what valueBase64 contains
+                    {"headers":[{"key":"h","value":"YQ==","valueJson":"b"}]} | differ
                     {"valueJson":"xy","valueForm":"hex"} | hexadecimal
         """)
     void stopsAtAnInvalidLineAndNamesIt(String line, String reason) {
@@ -193,5 +196,49 @@ class JsonInputTest {
 
         assertThat(produce(shown).err()).startsWith("stored 1 records");
         assertThat(consume("copy", "{key}={value}")).isEqualTo("cafe=grün\n\n".repeat(2));
+    }
+
+    private String show(String... options) {
+        return Cli.run(
+                        Stream.concat(
+                                        Stream.of(
+                                                "consume",
+                                                "copy",
+                                                "--until-end",
+                                                "-o=json",
+                                                "--bootstrap",
+                                                cluster.bootstrap()),
+                                        Stream.of(options))
+                                .toArray())
+                .out();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"text", "hex", "auto", "fields", "integer"})
+    void copiesNumbersMessagesAndHeadersInEveryForm(String form) {
+        produce(
+                """
+                {"key":"AAAABQ==","value":"CAUSAmEK","headers":[{"key":"a","valueJson":"grün"},{"key":"b","value":"/w=="}]}
+                {"key":"CIAB","value":"Z3L8bg=="}
+                """);
+
+        Cli.Result copied = produce(show("--key-form=" + form, "--value-form=" + form));
+
+        assertThat(copied.err()).startsWith("stored 2 records");
+        List<String> lines =
+                show().replaceAll("\"(offset|appendTimeMs)\":\"[0-9]*\"", "").lines().toList();
+        assertThat(lines.subList(2, 4)).isEqualTo(lines.subList(0, 2));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"--text-headers", "--value-form=text", "--value-form=auto"})
+    void showsHeadersAsTextOnlyOnRequest(String option) {
+        produce(
+                "{\"headers\":[{\"key\":\"a\",\"value\":\"ZnVsbA==\"},{\"key\":\"b\",\"value\":\"/w==\"}]}");
+
+        assertThat(show()).doesNotContain("valueJson");
+        assertThat(show(option))
+                .contains(
+                        "[{\"key\":\"a\",\"value\":\"ZnVsbA==\",\"valueJson\":\"full\"},{\"key\":\"b\",\"value\":\"/w==\"}]");
     }
 }

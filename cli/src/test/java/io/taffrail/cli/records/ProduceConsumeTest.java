@@ -162,6 +162,64 @@ class ProduceConsumeTest {
     }
 
     @Test
+    void takesTheShortOptionsOfOtherTools() {
+        produce("a\nb\n", "three", "-p", 2, "-k", "k", "-H", "x=1", "-H", "y: 2:3", "-z", "lz4");
+
+        assertThat(
+                        consume(
+                                "three",
+                                "-p2",
+                                "-n",
+                                1,
+                                "--from",
+                                "1h",
+                                "-f",
+                                "{key} {value} {headers}"))
+                .isEqualTo("k a x=1,y=2:3\n");
+    }
+
+    @Test
+    void aTextMayBeginLikeAShortOption() {
+        produce("", "one", "--key", "-bX3", "--message", "-pretty", "--message=-k");
+
+        assertThat(consume("one", "--format", "{key} {value}"))
+                .isEqualTo("-bX3 -pretty\n-bX3 -k\n");
+    }
+
+    @Test
+    void readsSeveralTopicsOnceEach() {
+        produce("a\nb\n", "one");
+        produce("c\n", "three");
+
+        assertThat(consume("one", "three", "one", "--format", "{topic} {value}").lines())
+                .containsExactlyInAnyOrder("one a", "one b", "three c");
+        assertThat(run(new byte[0], "consume", "one", "three", "--tail", 1, "-n", 2).lines())
+                .containsExactlyInAnyOrder("b", "c");
+    }
+
+    @Test
+    void aWholeFileIsOneRecordByteForByte() throws IOException {
+        String document = "{\r\n  \"a\": 1\n}\n";
+        produce(document, "one", "--whole-file");
+        produce("", "one", Files.writeString(temp.resolve("file"), document), "--whole-file");
+
+        assertThat(cluster.records("one", 0)).isEqualTo(2);
+        assertThat(consume("one")).isEqualTo((document + "\n").repeat(2));
+        assertThat(run(document.getBytes(UTF_8), "produce", "one").err())
+                .contains("use --whole-file");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {2 << 20, 40 << 20})
+    void aWholeFileThatIsTooLargeIsNotStored(int bytes) {
+        Cli.Result result = run(new byte[bytes], "produce", "one", "--whole-file");
+
+        assertThat(result.exitCode()).isEqualTo(1);
+        assertThat(result.err()).contains("the record is not stored").hasLineCount(1);
+        assertThat(cluster.records("one", 0)).isZero();
+    }
+
+    @Test
     void beginsAtATime() throws InterruptedException {
         produce("before\n", "one");
         long then = System.currentTimeMillis() + 1;

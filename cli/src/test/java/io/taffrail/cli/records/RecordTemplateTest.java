@@ -34,7 +34,9 @@ class RecordTemplateTest {
 
     private static String written(String format, ConsumerRecord record) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        FormatNames.formatOf(format, "=".getBytes(UTF_8), ShownPart.Both.RAW).to(out).write(record);
+        FormatNames.formatOf(format, "=".getBytes(UTF_8), ShownPart.Both.RAW, false)
+                .to(out)
+                .write(record);
         return out.toString(UTF_8);
     }
 
@@ -82,7 +84,8 @@ class RecordTemplateTest {
     @ParameterizedTest
     @ValueSource(strings = {"valeu", "{offste}", "{offset", "offset}", "{offset}\\", "{offset}\\x"})
     void refusesWhatIsNoFormat(String format) {
-        assertThatThrownBy(() -> FormatNames.formatOf(format, new byte[0], ShownPart.Both.RAW))
+        assertThatThrownBy(
+                        () -> FormatNames.formatOf(format, new byte[0], ShownPart.Both.RAW, false))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.StartFrom;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,22 @@ class StartOptionTest {
     }
 
     @Test
+    void takesADateForMidnightInUtc() {
+        assertThat(start("@2026-01-01")).isEqualTo(StartFrom.timestampMs(1767225600000L));
+    }
+
+    @Test
+    void countsAnAgeBackFromNow() {
+        long earliest = System.currentTimeMillis() - 3_600_000;
+        StartFrom found = start("1h");
+        long latest = System.currentTimeMillis() - 3_600_000;
+
+        assertThat(LongStream.rangeClosed(earliest, latest).mapToObj(StartFrom::timestampMs))
+                .contains(found);
+        assertThat(start("9999w")).isEqualTo(StartFrom.timestampMs(0));
+    }
+
+    @Test
     void takesANumberOfTenDigitsForSeconds() {
         assertThat(start("@1767225600")).isEqualTo(StartFrom.timestampMs(1767225600000L));
         assertThat(start("@0")).isEqualTo(StartFrom.timestampMs(0));
@@ -42,7 +59,10 @@ class StartOptionTest {
                 "first",
                 "@",
                 "@yesterday",
-                "@2026-01-01",
+                "@2026-02-30",
+                "@2026-01-01T12:00:00",
+                "-1h",
+                "1parsec",
                 "@20260101",
                 "@17672256000",
                 "@1767225600000000",

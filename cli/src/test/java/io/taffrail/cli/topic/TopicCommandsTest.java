@@ -245,4 +245,22 @@ class TopicCommandsTest {
         assertFails(topic("describe", "orders"), "orders", "taffrail topic list");
         assertThat(topic("list").lines()).hasSize(1);
     }
+
+    @Test
+    void severalTopicsAreHandledInOrderUntilOneFails() {
+        assertThat(topic("create", "a", "b", "-p", "2", "c", "a").exitCode()).isZero();
+        assertThat(topic("describe", "a", "c").out())
+                .startsWith("a: partitions 2")
+                .contains("\n\nc: partitions 2");
+        assertThat(topic("describe", "a", "c", "-o", "json").lines()).hasSize(2);
+
+        Cli.Result deleted = topic("delete", "a", "missing", "b");
+
+        assertThat(deleted.exitCode()).isEqualTo(1);
+        assertThat(deleted.err())
+                .contains("deleted the topic 'a'", "stopped at 'missing', and did nothing for 'b'");
+        assertThat(topic("list").lines())
+                .map(line -> line.split(" ", 2)[0])
+                .containsExactly("TOPIC", "b", "c");
+    }
 }
