@@ -50,7 +50,11 @@ find_java_options() {
       esac
       ;;
   esac
-  [ "$1" != quickstart ] || add_options -XX:TieredStopAtLevel=1 # leaves the cores to its nodes
+  case $1 in
+    server | test-node | kafka-gateway | console | bench | produce | consume | log | tier) ;; # these can work hard for long
+    *) add_brief_options ;;
+  esac
+  add_options -Dio.netty.jfr.enabled=false # or Netty loads the flight recorder at each start
   # Lets commands detect that the reader of a pipe has left. They can share a node's AOT cache only if it has this too.
   if [ "$2" -ge 25 ] || { [ "$1" != server ] && [ "$1" != test-node ]; }; then
     add_options --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
@@ -73,4 +77,12 @@ add_node_options() {
   add_options -XX:GCTimeRatio=1 -XX:MinHeapFreeRatio=30
   # In a heap that fits only what stays, batches that wait for the disk survive their collections and fill the old generation.
   add_options -XX:InitialRAMPercentage=1 -XX:MaxHeapFreeRatio=90
+}
+
+# For commands that spend most of their time on their start.
+add_brief_options() {
+  add_options -XX:TieredStopAtLevel=1 -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500 -XX:Tier3CompileThreshold=8000
+  # Checking the bytecode of our own jars takes a third of the time. Java checks it when it writes a class cache.
+  add_options -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
+  add_options -XX:-UsePerfData
 }

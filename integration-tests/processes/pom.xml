@@ -133,6 +133,10 @@
             <staticcheck.version>${staticcheck.version}</staticcheck.version>
             <taffrail.version>${project.version}</taffrail.version>
           </systemPropertyVariables>
+          <environmentVariables>
+            <!-- Keeps the launcher from writing class caches, in the background and outside of the tests' folders. -->
+            <TAFFRAIL_JAVA_OPTS>-Xshare:auto</TAFFRAIL_JAVA_OPTS>
+          </environmentVariables>
         </configuration>
       </plugin>
     </plugins>

@@ -25,6 +25,11 @@
       <fileMode>0644</fileMode>
     </file>
     <file>
+      <source>../bin/class-cache.sh</source>
+      <outputDirectory>bin</outputDirectory>
+      <fileMode>0644</fileMode>
+    </file>
+    <file>
       <source>../LICENSE</source>
       <fileMode>0644</fileMode>
     </file>

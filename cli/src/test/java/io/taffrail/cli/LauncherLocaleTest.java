@@ -22,6 +22,7 @@ class LauncherLocaleTest {
     void makeTree() throws IOException {
         Path launcher = write("bin/taffrail", Files.readString(Path.of("..", "bin", "taffrail")));
         write("bin/java-options.sh", Files.readString(Path.of("../bin/java-options.sh")));
+        write("bin/class-cache.sh", Files.readString(Path.of("../bin/class-cache.sh")));
         Path cli = write("cli/target/cli-1.jar", "");
         Path client = write("client/target/client-1.jar", "");
         write("cli/target/classpath", client + File.pathSeparator + client);

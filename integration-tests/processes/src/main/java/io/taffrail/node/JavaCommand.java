@@ -21,6 +21,7 @@ final class JavaCommand {
         options.add("-XX:MetaspaceSize=128m"); // else loading classes causes full collections
         options.add("-XX:+UnlockDiagnosticVMOptions");
         options.add("-XX:-BytecodeVerificationRemote");
+        options.add("-Xshare:auto"); // the default, but the launcher then writes no class cache
         return List.copyOf(options);
     }
 

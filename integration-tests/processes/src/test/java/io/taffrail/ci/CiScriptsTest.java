@@ -95,6 +95,7 @@ class CiScriptsTest {
                         "--check-sourced",
                         ".ci/run",
                         ".ci/soak",
+                        "bin/class-cache.sh",
                         "dist/release",
                         "dist/version")
                 .in(Path.of("../.."))

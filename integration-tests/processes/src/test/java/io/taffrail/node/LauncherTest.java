@@ -41,7 +41,9 @@ class LauncherTest {
         target = tree.resolve("cli/target");
         Files.createDirectories(tree.resolve("bin"));
         Files.copy(LAUNCHER, tree.resolve("bin/taffrail"));
-        Files.copy(LAUNCHER.resolveSibling("java-options.sh"), tree.resolve("bin/java-options.sh"));
+        for (String part : List.of("java-options.sh", "class-cache.sh")) {
+            Files.copy(LAUNCHER.resolveSibling(part), tree.resolve("bin").resolve(part));
+        }
         for (String file :
                 List.of(
                         "pom.xml",

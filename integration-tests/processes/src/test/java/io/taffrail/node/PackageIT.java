@@ -5,11 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.manual.Links;
 import io.taffrail.testsupport.Prerequisites;
+import io.taffrail.workload.Deadline;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -140,6 +144,34 @@ class PackageIT {
                 .flatMap(process -> process.info().commandLine().stream())
                 .filter(line -> line.contains(directory.toString()))
                 .toList();
+    }
+
+    @Test
+    void aCommandLoadsItsClassesFromTheCacheThatItsFirstCallHasLeft() throws Exception {
+        Path readOnly = folder.resolve("read-only"); // Java 17 caches no jar whose path has a space
+        Command.of("cp", "-R", home, readOnly).run().requireDone();
+        Command.of("chmod", "-R", "a-w", readOnly).run().requireDone();
+        Path caches = folder.resolve("user's cache");
+        Command version =
+                taffrail(readOnly, "version")
+                        .with("XDG_CACHE_HOME", caches.toString())
+                        .with("TAFFRAIL_JAVA_OPTS", "-Xlog:class+load");
+
+        assertThat(version.run().requireDone()).contains("io.taffrail.cli.Main source: file:");
+        awaitClassCache(caches);
+
+        assertThat(version.run().requireDone())
+                .contains("io.taffrail.cli.Main source: shared objects file");
+        awaitClassCache(caches);
+    }
+
+    private static void awaitClassCache(Path caches) throws Exception {
+        Deadline.await(
+                "the launcher's job has ended",
+                Duration.ofMinutes(3),
+                () ->
+                        Stream.of(caches.resolve("taffrail/classes").toFile().listFiles())
+                                .noneMatch(cache -> new File(cache, "commands.lock").exists()));
     }
 
     @Test
