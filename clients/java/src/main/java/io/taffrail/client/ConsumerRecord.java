@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.taffrail.model.batch.RecordHeader;
 import io.taffrail.model.group.GrantedPosition;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -108,6 +113,51 @@ public final class ConsumerRecord {
     /** Returns the headers in the order in which the producer added them. */
     public List<RecordHeader> headers() {
         return headers;
+    }
+
+    /**
+     * Returns the key as text, or null if the record has none.
+     *
+     * @throws IllegalStateException if it is not UTF-8
+     */
+    public String keyText() {
+        return key == null ? null : text("key", ByteBuffer.wrap(key));
+    }
+
+    /**
+     * Returns the value as text, for example for a JSON library, or null for a tombstone.
+     *
+     * @throws IllegalStateException if it is not UTF-8
+     */
+    public String valueText() {
+        return value == null ? null : text("value", ByteBuffer.wrap(value));
+    }
+
+    /**
+     * Returns the last header with this name as text. Returns empty if there is none, or if it has
+     * no value.
+     *
+     * @throws IllegalStateException if it is not UTF-8
+     */
+    public Optional<String> header(String name) {
+        Objects.requireNonNull(name, "the name of a header is null");
+        return headers.stream()
+                .filter(header -> name.equals(header.key()))
+                .reduce((earlier, later) -> later)
+                .filter(RecordHeader::hasValue)
+                .map(header -> text("header '" + name + "'", header.value()));
+    }
+
+    /** Uses a decoder, because the constructor of String replaces invalid bytes in silence. */
+    private String text(String part, ByteBuffer bytes) {
+        try {
+            return UTF_8.newDecoder().decode(bytes).toString();
+        } catch (CharacterCodingException e) {
+            throw new IllegalStateException(
+                    "the %s of the record at offset %s of topic %s, partition %s, is not UTF-8: read its bytes instead"
+                            .formatted(part, offset, topic(), partition()),
+                    e);
+        }
     }
 
     /**

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -80,13 +81,30 @@ public final class ProducerRecord {
      * null.
      */
     public ProducerRecord withHeader(String name, byte[] headerValue) {
+        List<RecordHeader> more = new ArrayList<>(headers);
+        more.add(header(name, headerValue));
+        return withHeaders(more);
+    }
+
+    /** Returns a copy of this record with an additional header from text, encoded in UTF-8. */
+    public ProducerRecord withHeader(String name, String headerValue) {
+        return withHeader(name, utf8(headerValue));
+    }
+
+    private static RecordHeader header(String name, byte[] headerValue) {
         Objects.requireNonNull(name, "the name of a header is null");
         Objects.requireNonNull(
                 headerValue,
-                () -> "the value of header '" + name + "' is null; use an empty array");
-        List<RecordHeader> more = new ArrayList<>(headers);
-        more.add(RecordHeader.of(name, headerValue));
-        return withHeaders(more);
+                () -> "the value of header '" + name + "' is null; use an empty array or text");
+        return RecordHeader.of(name, headerValue);
+    }
+
+    /** Returns a copy of this record whose headers are replaced by texts, in the map's order. */
+    public ProducerRecord withHeaders(Map<String, String> all) {
+        return withHeaders(
+                all.entrySet().stream()
+                        .map(each -> header(each.getKey(), utf8(each.getValue())))
+                        .toList());
     }
 
     /** Returns a copy of this record whose headers are replaced by the given ones. */

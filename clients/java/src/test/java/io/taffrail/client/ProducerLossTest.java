@@ -146,7 +146,7 @@ class ProducerLossTest {
 
     @Test
     void aHeaderWithoutAValueIsNamed() {
-        assertThatThrownBy(() -> RECORD.withHeader("origin", null))
+        assertThatThrownBy(() -> RECORD.withHeader("origin", (byte[]) null))
                 .hasMessageContaining("'origin'");
     }
 }
