@@ -30,7 +30,7 @@ public final class Processor {
 
     /**
      * Code of the application that processes one record. The record is finished when it returns, so
-     * it must wait for futures that it starts.
+     * it must wait for futures that it starts, except those of this client's producers.
      */
     @FunctionalInterface
     public interface Handler {
@@ -90,7 +90,8 @@ public final class Processor {
      * @throws IllegalArgumentException if the settings contradict each other, or automatic commits
      *     are off
      * @throws TaffrailException as {@link GroupConsumer#poll} does, or if the dead-letter topic
-     *     does not exist or refuses a record
+     *     does not exist or refuses a record. Also after a stop, if a record of this client's
+     *     producers has failed and nobody asked for its result before its input was finished
      * @throws RuntimeException the exception of a listener, or that of the handler with {@link
      *     OnFailure#STOP}. A checked one is the cause of a {@link
      *     java.util.concurrent.CompletionException}.
@@ -129,8 +130,11 @@ public final class Processor {
     }
 
     /**
-     * Processes records as {@link #process(Handler)} does, but <b>by default skips a record</b>
-     * after its last attempt. It also ends if an outage keeps a dead letter from being stored.
+     * <b>Deprecated:</b> call {@link #process(Handler)}, with {@link OnFailure#SKIP} if records may
+     * be skipped.
+     *
+     * <p>Processes records as that method does, but <b>by default skips a record</b> after its last
+     * attempt. It also ends if an outage keeps a dead letter from being stored.
      */
     public void run(Handler handler) throws InterruptedException {
         Objects.requireNonNull(handler, "handler");

@@ -9,8 +9,8 @@ package io.taffrail.client;
 public record Task(ConsumerRecord record, int attempt) {
     /**
      * Code of the application that does one task. The task is done when it returns, so it must wait
-     * for futures that it starts. After an exception, the queue repeats the task, unless that is a
-     * {@link RejectException}.
+     * for futures that it starts, except those of this client's producers. After an exception, the
+     * queue repeats the task, unless that is a {@link RejectException}.
      *
      * <p>Its thread is interrupted when the queue takes the task away, as after its timeout. The
      * attempt has failed then, even if the handler returns, and the worker continues. The interrupt

@@ -3,6 +3,7 @@ package io.taffrail.client;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.grpc.stub.StreamObserver;
 import io.taffrail.api.v1.QueueServiceGrpc;
@@ -10,15 +11,20 @@ import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.SettleResponse;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.testsupport.fake.FakeCluster;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests what a worker tells a queue that may have forgotten its lost tasks. */
+/** Tests what a worker tells its queue and its caller. */
 @Timeout(60)
 class WorkerTest {
     private final CompletableFuture<StreamObserver<WorkResponse>> stream =
@@ -67,6 +73,38 @@ class WorkerTest {
             } finally {
                 released.complete(null);
             }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aWorkerThatEndsThrowsAnUnseenFailure(boolean byInterrupt) {
+        WorkResponse.Builder tasks = WorkResponse.newBuilder().setResume("a");
+        tasks.addTasksBuilder().setId("sends").setTopic("emails");
+        tasks.addTasksBuilder().setId("ends").setTopic("emails");
+        var unused = stream.thenAccept(responses -> responses.onNext(tasks.build()));
+        try (FakeCluster cluster = new FakeCluster(1, new FakeQueue());
+                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
+            cluster.createTopic("out", 1);
+            cluster.broker(0).misdeeds().closings.add(LogFailure.of(LogError.INVALID_BATCH, "no"));
+            Producer producer = client.newProducer();
+            Runnable close = client::close;
+            AtomicBoolean hasSent = new AtomicBoolean();
+            Task.Handler handler =
+                    task -> {
+                        if (!hasSent.getAndSet(true)) {
+                            var unusedOutput = producer.send(ProducerRecord.of("out", "v"));
+                        } else if (byInterrupt) {
+                            throw new InterruptedException();
+                        } else {
+                            close.run();
+                        }
+                    };
+
+            Throwable thrown = catchThrowable(() -> client.work("mail", handler, 1));
+
+            boolean unusedFlag = Thread.interrupted();
+            assertThat(thrown).hasMessageContaining("is not committed");
         }
     }
 

@@ -22,6 +22,8 @@ public final class HandlerCall implements AutoCloseable {
     public static HandlerCall begin() {
         HandlerCall call = new HandlerCall(false);
         CURRENT.set(call);
+        InputPeriod.leave(call);
+        InputPeriod.enter(call);
         return call;
     }
 
@@ -32,6 +34,7 @@ public final class HandlerCall implements AutoCloseable {
     /** Notes that the handler has returned or committed by hand, or that its input is skipped. */
     public void finishInput() {
         hasFinishedInput = true;
+        InputPeriod.finish();
     }
 
     boolean hasFinishedInput() {
@@ -46,5 +49,6 @@ public final class HandlerCall implements AutoCloseable {
     public void close() {
         hasEnded = true;
         CURRENT.set(NONE);
+        InputPeriod.leave(this);
     }
 }

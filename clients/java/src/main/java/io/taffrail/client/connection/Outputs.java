@@ -5,11 +5,13 @@ import io.taffrail.client.TaffrailException;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
@@ -19,6 +21,12 @@ import java.util.function.BooleanSupplier;
  */
 public final class Outputs {
     private static final int MAX_FAILURES = 10_000;
+
+    /**
+     * Time that a commit gives a thread outside the loop to ask for a record that has failed. Even
+     * {@code send(r).join()} can be overtaken between its two calls.
+     */
+    private static final long PATIENCE_MS = 1_000;
 
     /** Counts finished inputs. Records only read it, which is cheaper than to count them. */
     private static final AtomicLong MARKS = new AtomicLong();
@@ -36,13 +44,14 @@ public final class Outputs {
      * Record that has failed.
      *
      * @param sentAt value of {@link #now} when it was sent
-     * @param isSeen returns whether the application has seen the failure
+     * @param isSeen returns whether the application has seen the failure in time
      */
     public record Failed(
             String topic,
             TaffrailException why,
             long sentAt,
             HandlerCall sender,
+            InputPeriod period,
             BooleanSupplier isSeen) {
         private boolean isHarmless() {
             return sender.hasFailed() || isSeen.getAsBoolean();
@@ -54,6 +63,11 @@ public final class Outputs {
 
     public static long now() {
         return MARKS.get();
+    }
+
+    /** Returns a time that is later than all earlier values of {@link #now}. */
+    static long advance() {
+        return MARKS.incrementAndGet();
     }
 
     public void add(Source source) {
@@ -105,7 +119,7 @@ public final class Outputs {
         /** Notes that the application has finished an input. */
         public synchronized void mark() {
             HandlerCall.current().finishInput();
-            marked = MARKS.incrementAndGet();
+            marked = now();
         }
 
         /**
@@ -117,18 +131,35 @@ public final class Outputs {
                             sources.stream()
                                     .map(Source::settled)
                                     .toArray(CompletableFuture<?>[]::new))
-                    .thenApply(unused -> review());
+                    .thenCompose(unused -> review());
         }
 
-        private synchronized Optional<TaffrailException> review() {
-            failures.removeIf(each -> each.isHarmless());
+        private CompletableFuture<Optional<TaffrailException>> review() {
+            List<Failed> unseen = unseen();
+            if (unseen.isEmpty() || unseen.stream().anyMatch(each -> each.period().hasInput())) {
+                return CompletableFuture.completedFuture(decide(unseen));
+            }
+            return new CompletableFuture<List<Failed>>()
+                    .completeOnTimeout(unseen, PATIENCE_MS, TimeUnit.MILLISECONDS)
+                    .thenApply(this::decide);
+        }
+
+        /** Returns the failures on which a finished input may depend. */
+        private synchronized List<Failed> unseen() {
+            failures.removeIf(Failed::isHarmless);
+            if (loss.isPresent()) {
+                return List.of();
+            }
+            return failures.stream()
+                    .filter(each -> each.sentAt() < marked && each.sender().hasFinishedInput())
+                    .toList();
+        }
+
+        private synchronized Optional<TaffrailException> decide(List<Failed> unseen) {
             if (loss.isEmpty()) {
                 loss =
-                        failures.stream()
-                                .filter(
-                                        each ->
-                                                each.sentAt() < marked
-                                                        && each.sender().hasFinishedInput())
+                        unseen.stream()
+                                .filter(each -> !each.isHarmless())
                                 .findFirst()
                                 .map(Outputs::lossOf);
             }

@@ -3,7 +3,9 @@ package io.taffrail.client.group;
 
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.InputPeriod;
 import io.taffrail.client.connection.Outputs;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -16,11 +18,22 @@ final class MemberOutputs {
     private final String groupId;
     private final Runnable onLoss;
     private final AtomicReference<TaffrailException> loss = new AtomicReference<>();
+    private volatile boolean hasThrown;
 
     MemberOutputs(Outputs.Watch watch, String groupId, Runnable onLoss) {
         this.watch = watch;
         this.groupId = groupId;
         this.onLoss = onLoss;
+    }
+
+    /** Notes that this thread has got records. */
+    void enterInput() {
+        InputPeriod.enter(this);
+    }
+
+    /** Notes that this thread has no unfinished records of the member. */
+    void leaveInput() {
+        InputPeriod.leave(this);
     }
 
     /** Notes that the application has finished an input. */
@@ -35,11 +48,34 @@ final class MemberOutputs {
         return watch.settled().thenAccept(found -> found.ifPresent(this::fail));
     }
 
-    /** Throws the reason why no further position may be stored, if there is one. */
+    /** Returns the reason why no further position may be stored, if there is one. */
+    Optional<TaffrailException> loss() {
+        return Optional.ofNullable(loss.get());
+    }
+
     void throwLoss() {
         TaffrailException why = loss.get();
         if (why != null) {
+            hasThrown = true;
             throw why;
+        }
+    }
+
+    /** Throws the loss, unless the application has had it from {@link #throwLoss}. */
+    void throwNewLoss() {
+        TaffrailException why = loss.get();
+        if (why != null && !hasThrown) {
+            // A transaction may have thrown it, and try-with-resources cannot suppress it in
+            // itself.
+            TaffrailException copy =
+                    new TaffrailException(
+                            why.getMessage(),
+                            why.reason().orElse(null),
+                            why.code(),
+                            why.metadata(),
+                            false,
+                            why.getCause());
+            throw why.maybeStored() ? copy.withMaybeStored() : copy;
         }
     }
 

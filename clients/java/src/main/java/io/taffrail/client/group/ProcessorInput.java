@@ -93,6 +93,11 @@ public final class ProcessorInput {
         }
     }
 
+    /** Returns the failure of an output because of which the member commits nothing more. */
+    public Optional<TaffrailException> loss() {
+        return consumer.outputs().loss();
+    }
+
     /** Removes and returns the oldest change, or null if there is none. */
     public Change nextChange() {
         return changes.poll();

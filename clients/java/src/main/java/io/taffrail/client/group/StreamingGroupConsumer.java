@@ -160,6 +160,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             Waits.requireNotInterrupted(); // first, because the last records may be unfinished
             long nowNanos = System.nanoTime();
             membership.start();
+            if (returnedCount == (settings.autoCommit() ? processedCount : 0)) {
+                outputs.leaveInput(); // records from before the loop, or from an idle one
+            }
             if (settings.autoCommit()) {
                 positions.processedAll();
                 commits.commitSoon();
@@ -168,6 +171,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             lastPoll = PolledRecords.NONE; // in case this poll throws
             lastPoll = new PolledRecords(reading.apply(nowNanos), collects);
             returnedCount += lastPoll.size();
+            if (!lastPoll.isEmpty()) {
+                outputs.enterInput();
+            }
             return lastPoll;
         }
     }
@@ -299,6 +305,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return readerAssignment;
     }
 
+    MemberOutputs outputs() {
+        return outputs;
+    }
+
     GroupCommits commits() {
         return commits;
     }
@@ -387,8 +397,14 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     }
 
     private void await(CompletableFuture<Void> commit) {
-        if (!connection.outputs().isInCallback()) {
+        if (connection.outputs().isInCallback()) {
+            return;
+        }
+        try {
             Waits.await(commit);
+        } catch (TaffrailException e) {
+            outputs.throwLoss(); // so that close does not throw it again
+            throw e;
         }
     }
 
@@ -498,11 +514,13 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 membership.close();
                 statistics.close();
                 reader.close();
+                outputs.leaveInput();
                 onClose.run();
                 if (interrupted) {
                     Thread.currentThread().interrupt();
                 }
             }
+            outputs.throwNewLoss();
         }
     }
 

@@ -5,6 +5,7 @@ import io.taffrail.client.AssignmentListener;
 import io.taffrail.client.ConsumerStats;
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.Processor;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.Waits;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -88,8 +90,20 @@ public final class Processing {
             var ownership = new Ownership(input, schedule, listener, offsets, policy);
             var workers = new Workers<T>(concurrency, attempts, this, consumer::wakeup);
             new HandlerLoop<>(input, schedule, ownership, workers, policy, counters, stopped).run();
+        } catch (InterruptedException | TaffrailException e) {
+            // Applications take an interrupt for a normal end, so it must not hide a lost output.
+            boolean isInterrupt =
+                    e instanceof InterruptedException || Thread.currentThread().isInterrupted();
+            if (!isInterrupt || input.loss().isEmpty()) {
+                throw e;
+            }
+            Thread.currentThread().interrupt();
         } finally {
             ended.complete(null);
+        }
+        Optional<TaffrailException> loss = input.loss(); // also if another thread has closed it
+        if (loss.isPresent()) {
+            throw loss.get();
         }
     }
 

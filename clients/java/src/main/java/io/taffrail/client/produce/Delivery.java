@@ -4,6 +4,7 @@ package io.taffrail.client.produce;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.HandlerCall;
+import io.taffrail.client.connection.InputPeriod;
 import io.taffrail.client.connection.Outputs;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
@@ -16,6 +17,7 @@ final class Delivery extends WatchedFuture<RecordMetadata> {
     private final OptionalLong deferredNanos;
     private final long sentAt = Outputs.now();
     private final HandlerCall sender = HandlerCall.current();
+    private final InputPeriod period = InputPeriod.current();
 
     /**
      * Creates a future for a record.
@@ -49,8 +51,16 @@ final class Delivery extends WatchedFuture<RecordMetadata> {
 
     /** Describes a failure. Call it before the completion, which removes the dependent stages. */
     Outputs.Failed failure(String topic, TaffrailException why) {
-        boolean isAwaited = isAwaited();
-        return new Outputs.Failed(topic, why, sentAt, sender, () -> isAwaited || isSeen());
+        // Nobody can tell whether the result of allOf is looked at. So it answers for no input's
+        // output, but a web server that waits with it must not end a loop.
+        boolean isAwaited = period.isOutsideOfLoops() && hasUnknownDependents();
+        return new Outputs.Failed(
+                topic,
+                why,
+                sentAt,
+                sender,
+                period,
+                () -> isAwaited || isSeen(question -> period.isInTime(question, sentAt)));
     }
 
     private void requireMayWait() {

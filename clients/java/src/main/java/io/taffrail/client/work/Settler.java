@@ -13,6 +13,7 @@ import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.Futures;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
@@ -30,6 +31,7 @@ final class Settler {
     private SettleRequest.Builder waiting = SettleRequest.newBuilder();
     private CompletableFuture<Void> stored = CompletableFuture.completedFuture(null);
     private boolean isLast;
+    private volatile Optional<TaffrailException> loss = Optional.empty();
 
     /**
      * @param onFailure receives the reason why outcomes are given up
@@ -58,6 +60,11 @@ final class Settler {
         return stored;
     }
 
+    /** Returns the failure of an output because of which finished tasks were reported as failed. */
+    Optional<TaffrailException> loss() {
+        return loss;
+    }
+
     private synchronized SettleRequest takeWaiting() {
         SettleRequest request = waiting.build();
         waiting = SettleRequest.newBuilder();
@@ -81,11 +88,13 @@ final class Settler {
         var unused =
                 outputs.settled()
                         .thenAccept(
-                                loss -> send(loss.map(why -> fail(request, why)).orElse(request)));
+                                found ->
+                                        send(found.map(why -> fail(request, why)).orElse(request)));
     }
 
     /** Ends the worker. Returns its stop first, so that the broker parts the failed tasks. */
     private SettleRequest fail(SettleRequest request, TaffrailException why) {
+        loss = Optional.of(why);
         onFailure.accept(why);
         synchronized (this) {
             SettleRequest all = request.toBuilder().mergeFrom(takeWaiting()).build();

@@ -135,6 +135,11 @@ public final class Worker implements TaskStream.Listener {
 
     private synchronized void throwFailure() throws InterruptedException {
         if (failure.isPresent()) {
+            // Applications take an interrupt for a normal end, so it must not hide a lost output.
+            if (failure.get() instanceof InterruptedException && settler.loss().isPresent()) {
+                Thread.currentThread().interrupt();
+                throw settler.loss().get();
+            }
             Throwables.throwIfInstanceOf(failure.get(), InterruptedException.class);
             Throwables.throwIfUnchecked(failure.get());
         }
