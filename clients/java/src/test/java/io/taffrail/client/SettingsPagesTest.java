@@ -16,25 +16,26 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the manual lists every setting of the client, with its default. */
 class SettingsPagesTest {
+    private static final String PAGE = "docs/reference/java.md";
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\| (.+?) \\|");
 
     /** Component that only records whether {@code withOutOfRange} was called. */
     private static final String NO_SETTING = "outOfRangeChosen";
 
     @Test
-    void producingListsTheSettingsOfClientAndProducer() throws Exception {
-        assertListed("clients/java.md", ClientSettings.of("host:9650"));
-        assertListed("clients/java.md", ProducerSettings.defaults());
+    void theReferenceListsTheSettingsOfClientAndProducer() throws Exception {
+        assertListed(ClientSettings.of("host:9650"));
+        assertListed(ProducerSettings.defaults());
     }
 
     @Test
-    void consumingListsTheSettingsOfAllConsumers() throws Exception {
-        assertListed("reference/java.md", ConsumerSettings.defaults());
-        assertListed("reference/java.md", GroupConsumerSettings.defaults());
-        assertListed("reference/java.md", RetrySettings.defaults());
+    void theReferenceListsTheSettingsOfAllConsumers() throws Exception {
+        assertListed(ConsumerSettings.defaults());
+        assertListed(GroupConsumerSettings.defaults());
+        assertListed(RetrySettings.defaults());
     }
 
-    private static void assertListed(String page, Record defaults) throws Exception {
+    private static void assertListed(Record defaults) throws Exception {
         List<String> expected = new ArrayList<>();
         for (RecordComponent setting : defaults.getClass().getRecordComponents()) {
             String name = setting.getName();
@@ -43,11 +44,11 @@ class SettingsPagesTest {
             }
         }
         String heading = defaults.getClass().getSimpleName();
-        assertThat(rows(page, heading)).as("%s in docs/%s", heading, page).isEqualTo(expected);
+        assertThat(rows(heading)).as("%s in %s", heading, PAGE).isEqualTo(expected);
     }
 
-    private static List<String> rows(String page, String heading) throws IOException {
-        String text = Files.readString(Path.of("../..", "docs", page));
+    private static List<String> rows(String heading) throws IOException {
+        String text = Files.readString(Path.of("../..", PAGE));
         String section = text.substring(text.indexOf("\n### " + heading + "\n") + 1);
         return ROW.matcher(section.split("\n#", 2)[0])
                 .results()
