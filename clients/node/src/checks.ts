@@ -8,7 +8,7 @@ export class WrongUse extends TypeError {}
 /** Throws unless the value fits. Messages quote no text, because it may be a secret. */
 export type Check = (name: string, value: unknown) => void;
 
-function kindOf(value: unknown): string {
+export function kindOf(value: unknown): string {
   if (value === "") return "an empty string";
   return typeof value === "object"
     ? Object.prototype.toString.call(value).slice("[object ".length, -1)
@@ -60,6 +60,7 @@ export const duration = range("0 or more", (value) => value >= 0);
 export const positive = range("above 0", (value) => value > 0);
 export const attempts = range("at least 1", (value) => value >= 1);
 export const index = whole(0, 2 ** 31 - 1);
+export const timeout = whole(1, 2 ** 31 - 1);
 export const tasks = whole(1, 1_000);
 export const count = whole(1, Number.MAX_SAFE_INTEGER);
 export const offset = whole(0, Number.MAX_SAFE_INTEGER);

@@ -12,6 +12,7 @@ import { prepare } from "./codec.js";
 import type { Connection } from "./connection.js";
 import { Consumer } from "./consumer.js";
 import * as doubts from "./doubts.js";
+import * as durations from "./durations.js";
 import { closed, fromStatus, TaffrailError, withOutcome } from "./errors.js";
 import { atExit } from "./exit.js";
 import {
@@ -46,7 +47,7 @@ import { SendSpan } from "./tracing.js";
 import { TransactionalProducer } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
 import { type Task, Worker } from "./worker.js";
-import { Writer, WRITER_OPTIONS } from "./writer.js";
+import { Writer, writerOptions } from "./writer.js";
 
 const [admin, groups] = [AdminService.method, GroupService.method];
 const SEND_OPTIONS = { partition: check.index, signal: lenient.signal };
@@ -99,6 +100,10 @@ export class Client implements AsyncDisposable {
    * A signal ends the wait, but a buffered record is still sent. One that waits for its topic or for room fails.
    */
   send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
+    return this.#producer.watched(topic, this.#send(topic, record, given));
+  }
+
+  #send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
     try {
       check.name("the topic", topic);
       lenient.options(this.#log, "send", given, SEND_OPTIONS);
@@ -114,6 +119,10 @@ export class Client implements AsyncDisposable {
 
   /** Stores all records or none in one partition, and resolves with the place of the first. */
   append(topic: string, records: NewRecord[], given: options.AppendOptions = {}): Promise<Stored> {
+    return this.#producer.watched(topic, this.#append(topic, records, given));
+  }
+
+  #append(topic: string, records: NewRecord[], given: options.AppendOptions): Promise<Stored> {
     try {
       check.name("the topic", topic);
       check.list("the records", records);
@@ -160,7 +169,7 @@ export class Client implements AsyncDisposable {
    */
   transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
     check.name("the group", group);
-    lenient.options(this.#log, "transactionalProducer", given, WRITER_OPTIONS);
+    lenient.options(this.#log, "transactionalProducer", given, writerOptions(this.#log));
     this.#requireOpen();
     return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
   }
@@ -175,6 +184,8 @@ export class Client implements AsyncDisposable {
       memberId: lenient.text,
       rejoinTimeoutMs: lenient.index,
       releaseTimeoutMs: lenient.index,
+      rejoinTimeout: durations.lenientText(this.#log, check.timeout),
+      releaseTimeout: durations.lenientText(this.#log, check.timeout),
       signal: lenient.signal,
       onAssigned: check.callback,
       onRevoked: check.callback,
@@ -193,8 +204,8 @@ export class Client implements AsyncDisposable {
       topics: [topics].flat().map(String),
       start: startPosition(given.start),
       memberId: String(given.memberId ?? ""),
-      rejoinTimeoutMs: Number(given.rejoinTimeoutMs ?? 0),
-      releaseTimeoutMs: Number(given.releaseTimeoutMs ?? 0),
+      rejoinTimeoutMs: Number(durations.msOf(given, "rejoinTimeout") ?? 0),
+      releaseTimeoutMs: Number(durations.msOf(given, "releaseTimeout") ?? 0),
       clientId: this.#clientId,
     };
     return new Consumer(
@@ -424,29 +435,29 @@ export class Client implements AsyncDisposable {
       maxBackoffMs: check.count,
       timeoutMs: limit,
       delayMs: check.offset,
+      backoff: durations.text(check.count),
+      maxBackoff: durations.text(check.count),
+      timeout: durations.text(check.count),
+      delay: durations.text(check.offset),
       maxOpen: check.count,
       existOk: check.flag,
       start: check.start,
       signal: check.signal,
     });
     doubts.ofStart(this.#log, "start", given.start);
-    const {
-      start,
-      signal,
-      existOk,
-      backoffMs = 0,
-      maxBackoffMs = 0,
-      timeoutMs = 0,
-      delayMs = 0,
-      ...rest
-    } = given;
+    const { start, signal, existOk, deadTopic, ordered, maxAttempts, maxOpen } = given;
+    const ms = (name: "backoff" | "maxBackoff" | "timeout" | "delay"): bigint =>
+      BigInt(durations.msOf(given, name) ?? 0);
     const settings = create(QueueSettingsSchema, {
-      ...rest,
       topic,
-      backoffMs: BigInt(backoffMs),
-      maxBackoffMs: BigInt(maxBackoffMs),
-      timeoutMs: BigInt(timeoutMs),
-      delayMs: BigInt(delayMs),
+      deadTopic,
+      ordered,
+      maxAttempts,
+      maxOpen,
+      backoffMs: ms("backoff"),
+      maxBackoffMs: ms("maxBackoff"),
+      timeoutMs: ms("timeout"),
+      delayMs: ms("delay"),
     });
     const { putQueue } = QueueService.method;
     try {

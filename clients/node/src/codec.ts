@@ -15,6 +15,7 @@ const RECORD_OVERHEAD_BYTES = 26; // tags, lengths and the timestamp
 const HEADER_OVERHEAD_BYTES = 15;
 const NO_HEADERS = Object.freeze([]);
 const CONSUMED_FIELDS = ["topic", "partition", "offset", "appendTimeMs", "leaderEpoch"];
+const JSON_FORM = "for JSON, write { value: toJson(object) }";
 const EMPTY = Buffer.alloc(0);
 
 /** The broker encodes batches of other codecs again for this client. */
@@ -33,14 +34,15 @@ export interface Prepared {
 function toBytes(data: Data, name: string): Uint8Array {
   if (typeof data === "string") return Buffer.from(data);
   if (data instanceof Uint8Array || types.isUint8Array(data)) return data;
-  throw new TypeError(
-    `${name} must be a string or a Uint8Array, but found ${typeof data}: encode it first, as with JSON.stringify`,
-  );
+  const advice = name === "value" ? JSON_FORM : "encode it first, as with String";
+  throw new TypeError(`${name} must be a string or a Uint8Array, but found ${typeof data}: ${advice}`);
 }
 
 function checkFields(record: NewRecord, log: Log): void {
   if (typeof record !== "object" || record?.value === undefined) {
-    throw new TypeError("expected a record such as { key, value }, with the value null for a tombstone");
+    throw new TypeError(
+      `expected a record such as { key, value }, with the value null for a tombstone: ${JSON_FORM}`,
+    );
   }
   if ("offset" in record && hasChangedPartition(record))
     log.once("the changed partition of a record that was read is ignored: pass { partition } as an option");

@@ -4,6 +4,7 @@ import { Client } from "./client.js";
 import { loadCodec } from "./compression.js";
 import { Connection } from "./connection.js";
 import * as doubts from "./doubts.js";
+import * as durations from "./durations.js";
 import { TaffrailError } from "./errors.js";
 import * as lenient from "./lenient.js";
 import { Log } from "./log.js";
@@ -40,6 +41,10 @@ const OPTIONS = {
   deliveryTimeoutMs: check.positive,
   requestTimeoutMs: check.positive,
   connectTimeoutMs: check.positive,
+  linger: durations.text(check.duration),
+  deliveryTimeout: durations.text(check.positive),
+  requestTimeout: durations.text(check.positive),
+  connectTimeout: durations.text(check.positive),
   warn: check.callback,
   profile: lenient.text,
   clientId: check.name,
@@ -62,6 +67,8 @@ export async function connect(
   check.options(given, OPTIONS);
   const { profile, clientId = "taffrail-node", waitForBroker = true, signal } = given;
   const settings = { ...DEFAULTS, ...picked(given, DEFAULTS) };
+  for (const name of ["linger", "deliveryTimeout", "requestTimeout", "connectTimeout"] as const)
+    settings[`${name}Ms`] = durations.msOf(given, name) ?? DEFAULTS[`${name}Ms`];
   const cluster = resolveProfile(addresses?.join(), profile, picked(given, CREDENTIALS), process.env);
   cluster.rack = given.rack || cluster.rack;
   const connection = new Connection(cluster, settings.requestTimeoutMs, new Log(settings.warn));

@@ -2,6 +2,7 @@
 import { Batcher } from "./batcher.js";
 import * as check from "./checks.js";
 import type { Connection } from "./connection.js";
+import * as durations from "./durations.js";
 import { closed } from "./errors.js";
 import { Failures } from "./failures.js";
 import { type Chunk, type Holding, keyOf } from "./holding.js";
@@ -27,7 +28,7 @@ import type { ConsumedRecord } from "./records.js";
 import type { ConsumerStats } from "./stats.js";
 import { type TransactionHandler, Transformer } from "./transformer.js";
 import { unlessAborted } from "./waiting.js";
-import { Writer, WRITER_OPTIONS } from "./writer.js";
+import { Writer, writerOptions } from "./writer.js";
 
 const LIST_RECORDS = 500;
 const LIST_MS = 1_000;
@@ -78,9 +79,15 @@ export class Consumer extends Reader {
    * as a whole. Before records are skipped or become dead letters, each is tried alone.
    */
   async processBatches(handler: BatchHandler, options: BatchOptions = {}): Promise<void> {
-    check.options(options, { ...RETRY_OPTIONS, maxRecords: check.count, maxWaitMs: check.duration });
+    check.options(options, {
+      ...RETRY_OPTIONS,
+      maxRecords: check.count,
+      maxWaitMs: check.duration,
+      maxWait: durations.text(check.duration),
+    });
     this.#requireAutoCommit("processBatches");
-    const { maxRecords = LIST_RECORDS, maxWaitMs = LIST_MS } = options;
+    const { maxRecords = LIST_RECORDS } = options;
+    const maxWaitMs = durations.msOf(options, "maxWait") ?? LIST_MS;
     await this.#handle(handler, options, "retry", (failures) => {
       this.#form = "batches";
       return new Batcher(this.#member, handler, failures).run(maxRecords, maxWaitMs);
@@ -90,9 +97,14 @@ export class Consumer extends Reader {
   /**
    * Like `process` with one handler at a time, but by default it skips a record after its last attempt.
    * After a `pause`, the attempts count from 1 again.
+   * @deprecated Use `process`, which skips no record unless you ask for that.
    */
   async run(handler: Handler, options: RetryOptions = {}): Promise<void> {
-    lenient.options(this.#connection.log, "run", options, RETRY_OPTIONS);
+    const { log } = this.#connection;
+    lenient.options(log, "run", options, {
+      ...RETRY_OPTIONS,
+      backoff: durations.lenientText(log, check.duration),
+    });
     await this.#handle(handler, options, "skip", (failures) => {
       if (!options.onFailure && !options.deadLetter && options.attempts !== Infinity) {
         this.#member.subscription.warn(
@@ -129,17 +141,26 @@ export class Consumer extends Reader {
    * After `stop`, one poll resolves at once, and later ones reject. The member stays until `close`.
    */
   async poll(options: PollOptions = {}): Promise<ConsumedRecord[]> {
-    check.options(options, { maxRecords: check.count, timeoutMs: check.duration, signal: check.signal });
-    const { maxRecords = LIST_RECORDS, timeoutMs = LIST_MS, signal } = options;
+    check.options(options, {
+      maxRecords: check.count,
+      timeoutMs: check.duration,
+      timeout: durations.text(check.duration),
+      signal: check.signal,
+    });
+    const { maxRecords = LIST_RECORDS, signal } = options;
+    const timeoutMs = durations.msOf(options, "timeout") ?? LIST_MS;
     if (!this.#polled) throw closed("consumer");
-    this.#member.enter();
+    this.#member.enterPoll();
     this.#form = "poll";
+    this.#member.finishInput();
+    this.#member.input?.pause();
     for (const chunk of this.#polled.splice(0)) {
       chunk.done = chunk.given;
       this.#member.subscription.counters.processed += chunk.given;
     }
     try {
       this.#polled = await nextList(this.#member, { maxRecords, timeoutMs, signal });
+      if (this.#polled?.length) this.#member.input?.resume();
       return recordsOf(this.#polled ?? []);
     } catch (error) {
       if (signal?.aborted && error === signal.reason) throw error;
@@ -159,7 +180,7 @@ export class Consumer extends Reader {
   async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
     check.callback("the handler", handler);
     lenient.options(this.#connection.log, "runTransactions", options, {
-      ...WRITER_OPTIONS,
+      ...writerOptions(this.#connection.log),
       maxRecords: check.count,
     });
     const writer = new Writer(
@@ -205,6 +226,7 @@ export class Consumer extends Reader {
       );
     }
     const { subscription } = this.#member;
+    this.#member.input?.finish();
     if (subscription.seeks.isChecking) await unlessAborted(subscription.sought(), signal);
     // Only the handler or loop knows whether its record is finished.
     const scope = isInHandler ? "given" : "done";

@@ -41,13 +41,14 @@ export function ofStart(log: Log, name: string, start: Start | undefined): void 
 
 export function ofSettings(log: Log, given: ConnectOptions, settings: Settings): void {
   for (const name of ["deliveryTimeoutMs", "requestTimeoutMs", "connectTimeoutMs"] as const)
-    ofTimeout(log, name, settings[name]);
+    ofTimeout(log, name, given[name]);
   if (settings.lingerMs >= settings.deliveryTimeoutMs)
     log.once("lingerMs is not below deliveryTimeoutMs, so records can fail unsent");
   if (given.batchBytes && given.batchBytes > settings.bufferBytes)
     log.once("batchBytes is above bufferBytes, so no batch reaches that size");
-  if (given.connectTimeoutMs && given.waitForBroker === false)
-    log.once("connectTimeoutMs has no effect with waitForBroker: false");
+  for (const name of ["connectTimeout", "connectTimeoutMs"] as const)
+    if (given[name] && given.waitForBroker === false)
+      log.once(`${name} has no effect with waitForBroker: false`);
 }
 
 /** Names the variables that are misspelt, and those that the call has neither read nor replaced. */

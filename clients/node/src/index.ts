@@ -7,6 +7,7 @@ export { TaffrailError } from "./errors.js";
 export { Reject, RetryLater } from "./policy.js";
 export { traceContext } from "./tracing.js";
 export { Transaction, TransactionalProducer } from "./transaction.js";
+export { fromJson, headerOf, toJson } from "./values.js";
 export type { Task } from "./worker.js";
 export type { ClientStats, ConsumerStats, PartitionStats } from "./stats.js";
 export type * from "./records.js";

@@ -3,7 +3,7 @@ import { type Caller, callersOf, isForAwait, readsAhead } from "./callers.js";
 import { WrongUse } from "./checks.js";
 import { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
-import type { Member } from "./member.js";
+import type { LoopEnd, Member } from "./member.js";
 import type { ConsumedRecord } from "./records.js";
 import { TURN_MS } from "./subscription.js";
 
@@ -15,7 +15,7 @@ const BY_HAND =
 /** Loop that the application drives, usually with `for await`. */
 export class Iteration {
   #isWaiting = false;
-  #wasStopped = false;
+  #end: LoopEnd = "abandoned";
   /** Chunk whose last given record the application has. */
   #chunk?: Chunk;
   #turnEnd = 0;
@@ -76,9 +76,12 @@ export class Iteration {
   }
 
   async #nextChunk(gatherer?: Gatherer): Promise<Chunk | undefined> {
-    this.#isWaiting = true;
+    [this.#isWaiting, this.#end] = [true, "failed"];
+    this.member.finishInput();
+    this.member.input?.pause();
     const chunk = await this.member.next(gatherer).finally(() => (this.#isWaiting = false));
-    this.#wasStopped = !chunk;
+    this.#end = chunk ? "abandoned" : "stopped";
+    if (chunk) this.member.input?.resume();
     return chunk;
   }
 
@@ -93,6 +96,8 @@ export class Iteration {
     )
       return undefined;
     this.#finishRecord(chunk);
+    this.member.finishInput();
+    this.member.input?.resume();
     return chunk.records[chunk.given++];
   }
 
@@ -112,7 +117,7 @@ export class Iteration {
       }
     } finally {
       this.#chunk = undefined;
-      await this.member.end(this.#wasStopped);
+      await this.member.end(this.#end);
     }
   }
 
@@ -126,7 +131,7 @@ export class Iteration {
         this.member.subscription.counters.processed += chunk.given;
       }
     } finally {
-      await this.member.end(this.#wasStopped);
+      await this.member.end(this.#end);
     }
   }
 }

@@ -6,6 +6,7 @@ import { WrongUse } from "./checks.js";
 import { closed } from "./errors.js";
 import type { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
+import { LoopInput } from "./inputs.js";
 import { Listener } from "./listener.js";
 import { seconds, summary, withStack } from "./log.js";
 import type { AssignmentListener } from "./options.js";
@@ -23,6 +24,9 @@ interface Driver {
   isByHand: boolean;
 }
 
+/** Cause of a loop's end. The application abandons one by `break`, or by an error in its body. */
+export type LoopEnd = "stopped" | "abandoned" | "failed";
+
 /** Members and readers of a client that have started. */
 export interface Registry {
   members: Set<Member>;
@@ -36,7 +40,9 @@ export class Member {
   /** True once nothing more can be committed. */
   hasLeft = false;
   isStoppedByHandler = false;
-  #loop?: { driver?: Driver; awaitsClose?: boolean };
+  /** Undefined for a reader, which commits nothing. */
+  readonly input?: LoopInput;
+  #loop?: { driver?: Driver; isPoll?: boolean; awaitsClose?: boolean };
   /** Cause of the stop, unless the application has ended this member itself. */
   #interruption?: "signal" | "client";
   #readAhead?: string;
@@ -47,6 +53,9 @@ export class Member {
   #closing?: Promise<void>;
   #forgetSignal?: () => void;
   #farewellFailure?: { error: unknown };
+  #lossAtLeave?: Error;
+  /** True once the application has got an error that ended this member. */
+  #hasFailed = false;
 
   constructor(
     readonly subscription: Subscription,
@@ -54,6 +63,7 @@ export class Member {
     private readonly registry: Registry,
   ) {
     this.listener = new Listener(subscription.inbox, subscription.seeks, options, this.calls);
+    if (this.#group) this.input = new LoopInput(subscription.outputs.inputs);
     subscription.inbox.defersReleases = options.onRevoked !== undefined;
   }
 
@@ -83,7 +93,12 @@ export class Member {
     await this.subscription.ready();
   }
 
-  /** Begins a loop or a poll. */
+  enterPoll(): void {
+    this.enter();
+    this.#loop = { isPoll: true };
+  }
+
+  /** Begins a loop. */
   enter(driver?: Driver): void {
     this.#register();
     if (this.#loop)
@@ -127,6 +142,19 @@ export class Member {
     }
   }
 
+  /** Calls a handler with its records. */
+  handle<A, R>(handler: (records: A) => R, records: A): Promise<Awaited<R>> {
+    const { inbox, outputs } = this.subscription;
+    if (inbox.autoCommit) return this.calls.run(handler, records, outputs.inputs);
+    this.input?.resume();
+    return this.calls.run(handler, records);
+  }
+
+  /** Notes that a loop asks for more, and so is done with its records. */
+  finishInput(): void {
+    if (this.subscription.inbox.autoCommit) this.input?.finish();
+  }
+
   /** Ends a poll. The member stays. */
   exit(): void {
     this.#loop = undefined;
@@ -134,12 +162,15 @@ export class Member {
   }
 
   /** Ends a loop, and with it the member, unless the application may still commit by hand. */
-  async end(wasStopped: boolean): Promise<void> {
+  async end(how: LoopEnd): Promise<void> {
     const { inbox } = this.subscription;
+    const wasStopped = how === "stopped";
+    this.#hasFailed ||= how === "failed";
     inbox.finish();
     this.exit();
-    if (wasStopped && inbox.uncommitted().length > 0 && !this.#closing) return this.#linger();
+    if (wasStopped && inbox.uncommitted().length > 0 && !this.#closing && !this.#loss) return this.#linger();
     await this.#close();
+    this.#throwLoss(); // `for await` prefers the error of its body
     if (wasStopped) this.#throwFarewellFailure(); // otherwise it could hide the loop's own error
     if (wasStopped && inbox.terms.reader?.untilEnd) this.#reportEarlyEnd();
   }
@@ -163,12 +194,12 @@ export class Member {
     } catch (error) {
       return this.fail(error);
     }
-    await this.end(true);
+    await this.end("stopped");
   }
 
   async fail(error: unknown): Promise<never> {
     this.subscription.counters.lastError = summary(error);
-    await this.end(false);
+    await this.end("failed");
     throw error;
   }
 
@@ -212,14 +243,27 @@ export class Member {
     this.subscription.notify();
   }
 
-  /** Waits for the records in progress, commits and leaves. Rejects only if a callback fails. */
+  /** Waits for the records in progress, commits and leaves. Rejects only if an output or a callback fails. */
   async close(limit?: AbortSignal): Promise<void> {
-    const hasLoop = this.#loop !== undefined;
+    const loop = this.#loop;
     this.#noteClose();
     if (this.registry.isClosing && !this.#loop?.awaitsClose) this.stop("client");
     const forget = onAbort(limit, () => this.subscription.cancel());
     await this.#close(limit ? Infinity : undefined).finally(forget);
-    if (!hasLoop) this.#throwFarewellFailure();
+    // Other loops throw these themselves.
+    if (!loop || loop.isPoll) this.#throwLoss();
+    if (!loop) this.#throwFarewellFailure();
+  }
+
+  get #loss(): Error | undefined {
+    return this.#group && this.subscription.hasStarted ? this.subscription.outputs.loss() : undefined;
+  }
+
+  /** Throws the unseen failure of an output, which may have come only during the last commit. */
+  #throwLoss(): void {
+    const loss = this.#lossAtLeave;
+    this.#lossAtLeave = undefined;
+    if (loss && !this.#hasFailed) throw loss;
   }
 
   #throwFarewellFailure(): void {
@@ -245,7 +289,9 @@ export class Member {
     if (isIdle) subscription.inbox.finish();
     await this.#farewell(patienceMs ?? this.#releaseMs);
     this.hasLeft = true;
+    this.input?.pause();
     await subscription.close();
+    this.#lossAtLeave = this.#loss;
     this.#forgetSignal?.();
     this.registry.members.delete(this);
   }

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import type { Data, PartitionOffset, TopicPartition } from "./records.js";
 
+/** Text such as "500ms", "30s" or "7d". The units are ms, s, m or min, h, d and w. */
+export type Duration = string;
+
 /** Ends a wait early, with the signal's reason. */
 export interface Abortable {
   signal?: AbortSignal;
@@ -49,6 +52,11 @@ export interface ConnectOptions extends Partial<Settings>, Credentials, Abortabl
   rack?: string;
   /** If false, `connect` needs no broker. Records are buffered, and consumers wait. Default: true. */
   waitForBroker?: boolean;
+  /** `lingerMs` as text, and likewise for the next three. */
+  linger?: Duration;
+  deliveryTimeout?: Duration;
+  requestTimeout?: Duration;
+  connectTimeout?: Duration;
 }
 
 /** An end of the log, a time, an offset, or -n for the last n records of each partition. */
@@ -97,8 +105,12 @@ export interface ConsumeOptions extends AssignmentListener {
   memberId?: string;
   /** Default: 500. */
   rejoinTimeoutMs?: number;
+  /** `rejoinTimeoutMs` as text. */
+  rejoinTimeout?: Duration;
   /** Maximum time for a record whose partition must move. Default: 60,000. */
   releaseTimeoutMs?: number;
+  /** `releaseTimeoutMs` as text. */
+  releaseTimeout?: Duration;
   /** Ends the loop after the current record, without an error. */
   signal?: AbortSignal;
 }
@@ -113,6 +125,8 @@ export interface RetryOptions {
   attempts?: number;
   /** Before the second attempt, and doubled for each further one. Default: 1,000. */
   backoffMs?: number;
+  /** `backoffMs` as text. */
+  backoff?: Duration;
   /** Topic that stores a record after its last attempt. */
   deadLetter?: string;
 }
@@ -127,6 +141,8 @@ export interface BatchOptions extends RetryOptions {
   maxRecords?: number;
   /** Time that a batch waits for more records after its first one. Default: 1,000. */
   maxWaitMs?: number;
+  /** `maxWaitMs` as text. */
+  maxWait?: Duration;
 }
 
 export interface PollOptions extends Abortable {
@@ -134,6 +150,8 @@ export interface PollOptions extends Abortable {
   maxRecords?: number;
   /** Time after which the list is returned, even if it is empty. Default: 1,000. */
   timeoutMs?: number;
+  /** `timeoutMs` as text. */
+  timeout?: Duration;
 }
 
 export interface TransactionOptions {
@@ -144,6 +162,8 @@ export interface TransactionOptions {
   name?: string;
   /** Maximum time that readers wait for a commit that was interrupted. Default: 10,000. */
   timeoutMs?: number;
+  /** `timeoutMs` as text. */
+  timeout?: Duration;
 }
 
 export interface TransformOptions extends TransactionOptions {
@@ -172,6 +192,11 @@ export interface QueueOptions extends Abortable {
   /** -1 for no limit. */
   timeoutMs?: number;
   delayMs?: number;
+  /** `backoffMs` as text, and likewise for the next three. */
+  backoff?: Duration;
+  maxBackoff?: Duration;
+  timeout?: Duration;
+  delay?: Duration;
   maxOpen?: number;
   start?: Start;
   /** If true, other settings of an existing queue only cause a warning. Its topics and order must be the same. */

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as check from "./checks.js";
+import * as durations from "./durations.js";
 import { withCauses } from "./errors.js";
 import { orDigits } from "./lenient.js";
-import type { RetryOptions } from "./options.js";
+import type { Duration, RetryOptions } from "./options.js";
 
 const MAX_BACKOFF_MS = 30_000;
 export const DEFAULT_BACKOFF_MS = 1_000;
@@ -11,6 +12,7 @@ export const RETRY_OPTIONS = {
   onFailure: check.oneOf("retry", "stop", "deadLetter", "skip"),
   attempts: orDigits(check.attempts),
   backoffMs: orDigits(check.duration),
+  backoff: durations.text(check.duration),
   deadLetter: check.name,
 };
 
@@ -20,12 +22,15 @@ export class RetryLater extends Error {
 
   readonly delayMs?: number;
 
-  /** Without a delay or with a negative one, the back-off applies. */
-  constructor(delayMs?: number) {
+  /** Takes milliseconds, or a text such as "30s". Without a delay or with a negative one, the back-off applies. */
+  constructor(delay?: number | Duration) {
     super("the handler asks to be called again later");
-    if (delayMs === undefined) return;
+    if (delay === undefined) return;
+    const delayMs = durations.parse(delay) ?? (delay as number);
     if (!Number.isFinite(delayMs))
-      throw new WrongDelay(`RetryLater takes milliseconds, but found ${String(delayMs)}`);
+      throw new WrongDelay(
+        `RetryLater takes milliseconds or a text such as "30s", but found ${String(delay)}`,
+      );
     if (delayMs >= 0) this.delayMs = delayMs;
   }
 }
@@ -53,7 +58,8 @@ export function retryLaterIn(thrown: unknown): RetryLater | undefined {
   return withCauses(thrown).find((each) => each instanceof RetryLater);
 }
 
-export type Policy = Required<Omit<RetryOptions, "deadLetter">> & Pick<RetryOptions, "deadLetter">;
+export type Policy = Required<Omit<RetryOptions, "deadLetter" | "backoff">> &
+  Pick<RetryOptions, "deadLetter">;
 
 /** Next step after a handler has thrown. `failures` counts the attempts that are spent by now. */
 export type Verdict = { failures: number } & (
@@ -62,12 +68,7 @@ export type Verdict = { failures: number } & (
 
 /** Completes the options, and throws if they contradict each other. */
 export function policyOf(given: RetryOptions, byDefault: "retry" | "skip", topics: string[]): Policy {
-  const {
-    deadLetter,
-    onFailure = deadLetter ? "deadLetter" : byDefault,
-    attempts = 3,
-    backoffMs = DEFAULT_BACKOFF_MS,
-  } = given;
+  const { deadLetter, onFailure = deadLetter ? "deadLetter" : byDefault, attempts = 3 } = given;
   if (onFailure === "deadLetter" && !deadLetter)
     throw new TypeError('onFailure "deadLetter" needs a topic in deadLetter');
   if (onFailure !== "deadLetter" && deadLetter)
@@ -80,7 +81,7 @@ export function policyOf(given: RetryOptions, byDefault: "retry" | "skip", topic
   return {
     onFailure,
     attempts: onFailure === "retry" ? Infinity : Number(attempts),
-    backoffMs: Number(backoffMs),
+    backoffMs: Number(durations.msOf(given, "backoff") ?? DEFAULT_BACKOFF_MS),
     deadLetter,
   };
 }

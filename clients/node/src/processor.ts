@@ -140,14 +140,14 @@ export class Processor {
   }
 
   async #attempt(task: Task<Feed>): Promise<void> {
-    const { subscription, calls } = this.member;
+    const { subscription } = this.member;
     const { source, retries } = task.lane;
     if (this.form === "run" && task.pauses !== source.holding.pauses) task.failures = 0;
     task.pauses = source.holding.pauses;
     const restore = this.form === "process" ? saved(task.record) : undefined;
     try {
       source.markOldest(this.#scheduler.concurrency === 1);
-      if (hasPromises(await calls.run(this.handler, task.record))) {
+      if (hasPromises(await this.member.handle(this.handler, task.record))) {
         if (this.form === "process") throw new WrongUse(NOT_AWAITED);
         subscription.log.once(NOT_AWAITED);
       }

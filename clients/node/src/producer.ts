@@ -8,8 +8,10 @@ import { ATTEMPT_MS, type Connection } from "./connection.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import { AdminService } from "./generated/taffrail/v1/admin_service_pb.js";
 import { Partitioner } from "./generated/taffrail/v1/log_service_pb.js";
+import { Inputs } from "./inputs.js";
 import { Outage } from "./log.js";
 import { Outbox, type OutboxSettings, partitionOf } from "./outbox.js";
+import { OutputPromise } from "./output-promise.js";
 import { type Outputs, UnhandledFailures } from "./outputs.js";
 import type { Stored } from "./records.js";
 import type { Batch, Topic } from "./slots.js";
@@ -30,7 +32,8 @@ export class Producer {
   readonly #outage: Outage;
   readonly #describing = new Set<string>();
   readonly #streams: Streams;
-  readonly #unhandled = new UnhandledFailures();
+  readonly #unhandled: UnhandledFailures;
+  readonly #inputs = new Inputs();
   #timer?: NodeJS.Timeout;
   #watch?: NodeJS.Timeout;
   #pumpQueued = false;
@@ -45,6 +48,7 @@ export class Producer {
     private readonly connection: Connection,
     settings: OutboxSettings,
   ) {
+    this.#unhandled = new UnhandledFailures(settings.requestTimeoutMs);
     const dropped = this.#dropped.bind(this);
     this.#outbox = new Outbox(settings, dropped);
     this.#admission = new Admission(this.#outbox, settings, (name) => void this.#describe(name), dropped);
@@ -208,9 +212,17 @@ export class Producer {
       );
   }
 
+  /** Returns the promise that the application gets for its records. */
+  watched(topic: unknown, stored: Promise<Stored>): Promise<Stored> {
+    const input = this.#inputs.current();
+    return input
+      ? OutputPromise.of(stored, { topic: nameOf(topic), input, failures: this.#unhandled })
+      : stored;
+  }
+
   /** Returns the result of a call whose records were refused at once. */
   refuse(topic: unknown, error: unknown): Promise<never> {
-    this.#unhandled.expect(typeof topic === "string" ? topic : typeof topic, error);
+    this.#unhandled.expect(nameOf(topic), error);
     return Promise.reject(error as Error);
   }
 
@@ -228,7 +240,8 @@ export class Producer {
     const earlier = unhandled.latest;
     const isBusy = (): boolean => this.#outbox.buffered + this.#admission.records > 0;
     return {
-      settled: () => (isBusy() ? this.#settled() : unhandled.reported),
+      inputs: this.#inputs,
+      settled: () => (isBusy() ? this.#settled() : unhandled.decided()),
       loss: () => (unhandled.latest === earlier ? undefined : unhandled.latest),
     };
   }
@@ -239,7 +252,7 @@ export class Producer {
       await this.#admission.left();
     }
     await Promise.allSettled(this.hurry().map((batch) => batch.stored));
-    await this.#unhandled.reported;
+    await this.#unhandled.decided();
   }
 
   stats(): Omit<ClientStats, "healthy" | "lastError"> {
@@ -308,6 +321,10 @@ export class Producer {
       this.#pump();
     }, 250);
   }
+}
+
+function nameOf(topic: unknown): string {
+  return typeof topic === "string" ? topic : typeof topic;
 }
 
 function withdrawn(): TaffrailError {

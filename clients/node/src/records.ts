@@ -4,7 +4,7 @@ export type Data = string | Uint8Array;
 
 /** Record to send. */
 export interface NewRecord {
-  /** null for a tombstone. */
+  /** null for a tombstone. For an object, pass `toJson(object)`. */
   value: Data | null;
   /** An empty key is a key. */
   key?: Data | null;
@@ -22,8 +22,9 @@ export interface ConsumedRecord {
   readonly partition: number;
   readonly offset: number;
   readonly key: Buffer | null;
-  /** null for a tombstone. */
+  /** null for a tombstone. `fromJson(record)` parses it. */
   readonly value: Buffer | null;
+  /** `headerOf(record, name)` returns one as text. */
   readonly headers: readonly (readonly [string, Buffer])[];
   readonly timestampMs: number;
   readonly appendTimeMs: number;

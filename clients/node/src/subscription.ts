@@ -65,7 +65,7 @@ export class Subscription {
 
   constructor(
     private readonly connection: Connection,
-    private readonly outputs: Outputs,
+    readonly outputs: Outputs,
     terms: ConsumeOpen,
     autoCommit: boolean,
   ) {

@@ -16,7 +16,7 @@ const MAX_LOG_CHARACTERS = 16_000;
 export interface TestNode extends AsyncDisposable {
   /** Address for `connect`. */
   readonly bootstrap: string;
-  /** Address of the console and the metrics. */
+  /** Address of the metrics and the health checks. It has no console. */
   readonly http: string;
   /** Creates a topic that no other test has, by default with one partition, and resolves with its name. */
   readonly newTopic: (partitions?: number) => Promise<string>;

@@ -51,7 +51,7 @@ export class Worker implements TaskListener {
 
   constructor(
     private readonly connection: Connection,
-    outputs: Outputs,
+    private readonly outputs: Outputs,
     private readonly queue: string,
     private readonly handler: (task: Task) => unknown,
     private readonly concurrency: number,
@@ -188,7 +188,7 @@ export class Worker implements TaskListener {
       },
     });
     try {
-      const result = await this.#calls.run(this.handler, given as Task);
+      const result = await this.#calls.run(this.handler, given as Task, this.outputs.inputs);
       if (hasPromises(result)) throw new WrongUse(NOT_AWAITED);
       if (signal.isRead && loss.signal.aborted)
         throw new Error("the task is lost, and its handler may have returned early");

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import * as check from "./checks.js";
 import type { Connection } from "./connection.js";
 import { ofTimeout } from "./doubts.js";
+import * as durations from "./durations.js";
 import { asFailure, closed, isPassing, TaffrailError, withOutcome } from "./errors.js";
 import type { GroupPosition } from "./generated/taffrail/v1/group_service_pb.js";
 import {
@@ -18,7 +19,9 @@ import type { TraceHeaders } from "./tracing.js";
 const { openWriter, transact, closeWriter } = TransactionService.method;
 const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
 
-export const WRITER_OPTIONS = { name: lenient.text, timeoutMs: check.index };
+export function writerOptions(log: Log): Record<keyof TransactionOptions, check.Check> {
+  return { name: lenient.text, timeoutMs: check.index, timeout: durations.lenientText(log, check.timeout) };
+}
 
 /** Records of a transaction, with the trace of the first one that has one. */
 export interface Output {
@@ -36,6 +39,7 @@ export class Writer {
   #replaces = 0n;
   #memberId = "";
   #closed = false;
+  readonly #timeoutMs?: number;
   readonly #instanceId = randomBytes(8).readBigInt64BE() | 1n;
 
   constructor(
@@ -46,6 +50,7 @@ export class Writer {
     private readonly registry: Set<Writer> = new Set(),
   ) {
     ofTimeout(connection.log, "timeoutMs", options.timeoutMs);
+    this.#timeoutMs = durations.msOf(options, "timeout");
   }
 
   get log(): Log {
@@ -85,7 +90,7 @@ export class Writer {
   async #ensureOpen(memberId: string): Promise<void> {
     this.requireOpen();
     if (this.#open && this.#memberId === memberId) return;
-    const { name, timeoutMs } = this.options;
+    const [{ name }, timeoutMs] = [this.options, this.#timeoutMs];
     const request = { groupId: this.groupId, name, timeoutMs, memberId, replaces: this.#replaces };
     const instanceId = name ? this.#instanceId : 0n;
     const { writer } = await this.connection.callOften(openWriter, { ...request, instanceId });

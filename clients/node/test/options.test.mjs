@@ -14,6 +14,7 @@ const SECONDS = Math.floor(Date.now() / 1_000);
 const DUE = "taffrail-deliver-at";
 const NUMBER = [-2, NaN, "5s"];
 const [COUNT, FLAG, OTHER, START] = [[0, ...NUMBER], ["false"], [{}], ["first", 1.5, new Date(NaN)]];
+const TEXT = ["5", "5 seconds", "5S", "-1s", "0.5ms"];
 const all = (names, values) => Object.fromEntries(names.split(" ").map((name) => [name, values]));
 const connecting = async ({ log }, given) =>
   (await connect(node, { warn: (line) => log.push(line), ...given })).close();
@@ -45,7 +46,15 @@ const TABLE = {
       { connectTimeoutMs: 5_000, waitForBroker: false },
     ],
   },
-  ConnectOptions: { call: connecting, refused: all("profile clientId rack waitForBroker linger", OTHER) },
+  ConnectOptions: {
+    call: connecting,
+    refused: {
+      ...all("profile clientId rack waitForBroker lingerTime", OTHER),
+      ...all("deliveryTimeout requestTimeout connectTimeout", [5, "0s", ...TEXT]),
+      linger: [5, ...TEXT],
+    },
+    warned: [{ connectTimeout: "5s", waitForBroker: false }],
+  },
   NewRecord: {
     call: ({ client, topic }, given) => client.send(topic, { value: "v", ...given }),
     refused: {
@@ -89,10 +98,17 @@ const TABLE = {
     refused: {
       ...all("group memberId signal", OTHER),
       ...all("rejoinTimeoutMs releaseTimeoutMs", NUMBER),
+      ...all("rejoinTimeout releaseTimeout", ["0s", "4w", ...TEXT]),
       start: [0, ...START],
       autoCommit: FLAG,
     },
-    warned: [{ rejoinTimeoutMs: 0 }, { releaseTimeoutMs: 60 }, { autoCommit: "" }, { fromBeginning: true }],
+    warned: [
+      { rejoinTimeout: 5 },
+      { rejoinTimeoutMs: 0 },
+      { releaseTimeoutMs: 60 },
+      { autoCommit: "" },
+      { fromBeginning: true },
+    ],
   },
   RetryOptions: {
     call: looping("process"),
@@ -100,22 +116,23 @@ const TABLE = {
       onFailure: ["drop", "deadLetter"],
       attempts: [2, ...COUNT],
       backoffMs: NUMBER,
+      backoff: [5, ...TEXT],
       deadLetter: [""],
     },
   },
   ProcessOptions: { call: looping("process"), refused: { concurrency: COUNT } },
   BatchOptions: {
     call: looping("processBatches"),
-    refused: { maxRecords: COUNT, maxWaitMs: NUMBER, concurrency: [2] },
+    refused: { maxRecords: COUNT, maxWaitMs: NUMBER, maxWait: [5, ...TEXT], concurrency: [2] },
   },
   PollOptions: {
     call: ({ consume }, given) => consume().poll(given),
-    refused: { maxRecords: COUNT, timeoutMs: NUMBER },
+    refused: { maxRecords: COUNT, timeoutMs: NUMBER, timeout: [5, ...TEXT] },
   },
   TransactionOptions: {
     call: ({ client }, given) => client.transactionalProducer("g", given),
-    refused: { name: OTHER, timeoutMs: NUMBER },
-    warned: [{ timeoutMs: 0 }, { timeoutMs: 10 }],
+    refused: { name: OTHER, timeoutMs: NUMBER, timeout: ["0s", ...TEXT] },
+    warned: [{ timeoutMs: 0 }, { timeoutMs: 10 }, { timeout: 5 }],
   },
   TransformOptions: { call: looping("runTransactions"), refused: { maxRecords: COUNT } },
   TopicOptions: {
@@ -130,6 +147,8 @@ const TABLE = {
       ...all("ordered existOk", FLAG),
       deadTopic: [""],
       delayMs: NUMBER,
+      ...all("backoff maxBackoff timeout", [5, "0s", ...TEXT]),
+      delay: [5, ...TEXT],
       start: START,
     },
   },

@@ -90,7 +90,8 @@ for (const [mode, exitCode] of [
     const { topic, out, committed } = await withOutput(t);
     const loop = `const client = await connect("${node}");
       const consumer = client.consume("${topic}", { group: "${topic}" });
-      await consumer.process(() => { void client.send("${out}", { value: "no key" }); consumer.stop(); });
+      await consumer.process(() => { void client.send("${out}", { value: "no key" }); consumer.stop(); })
+        .catch(console.error);
       await client.close();`;
     const { code = 0, stderr } = await program(loop, [`--unhandled-rejections=${mode}`]).catch((end) => end);
     assert.deepEqual([await committed(), code], [0, exitCode]);
@@ -118,7 +119,7 @@ for (const [name, body, expected, event = "unhandledRejection"] of [
       process.on("${event}", () => {});
       const [client, out, stop] = [await connect("${node}"), "${out}", new AbortController()];
       const consumer = client.consume("${topic}", { group: "${topic}" });
-      await consumer.process(async () => { ${body}; consumer.stop(); });
+      await consumer.process(async () => { ${body}; consumer.stop(); }).catch(() => {});
       await client.close().catch(() => {});
       console.log(client.stats().failed);`);
     assert.deepEqual([await committed(), Number(stdout)], expected);

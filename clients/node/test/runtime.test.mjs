@@ -17,7 +17,7 @@ test("require and import give the same package", () => {
 });
 
 test("a misspelt option is refused", () =>
-  assert.rejects(connect("localhost:1", { linger: 5 }), /no option linger/));
+  assert.rejects(connect("localhost:1", { lingerTime: 5 }), /no option lingerTime/));
 
 test("connecting ends with its signal", async () => {
   const silent = createServer((socket) => socket.unref())
