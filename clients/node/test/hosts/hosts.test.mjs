@@ -56,14 +56,17 @@ test(
 
 const ROOT = path.join(import.meta.dirname, "../..");
 
-/** Returns the README's examples as one program with topics of its own, and what it prints. */
-function readme() {
-  const examples = [
-    ...readFileSync(path.join(ROOT, "README.md"), "utf8").matchAll(
-      /```js\n((?:(?!```)[^])*)```\n```output\n([^]*?)```/g,
-    ),
-  ];
-  assert.ok(examples.length > 4);
+const PAGES = ["README.md", "../../docs/clients/node.md", "../../docs/reference/node.md"];
+
+/** Returns the examples of the pages as one program with topics of its own, and what it prints. */
+function manual() {
+  const examples = PAGES.flatMap((page) => {
+    const text = readFileSync(path.join(ROOT, page), "utf8");
+    const found = [...text.matchAll(/```js\n((?:(?!```)[^])*)```\s+```output\n([^]*?)```/g)];
+    assert.ok(found.length > 0, page);
+    assert.equal(found.length, text.split("```output").length - 1, page);
+    return found;
+  });
   const code = examples
     .map(([, each]) => `{\n${each}}`)
     .join("\n")
@@ -89,9 +92,9 @@ for (const [program, ...flags] of [
   ["@deno/linux-x64-glibc/deno", "run", "--allow-all", "--no-lock"],
 ]) {
   const skip = !node || process.platform !== "linux" || process.arch !== "x64";
-  test(`${path.basename(program)} runs the README`, { skip }, async (t) => {
-    const { code, output, prefix } = readme();
-    const file = path.join(ROOT, "build", `${prefix}readme.mjs`);
+  test(`${path.basename(program)} runs the programs of the manual`, { skip }, async (t) => {
+    const { code, output, prefix } = manual();
+    const file = path.join(ROOT, "build", `${prefix}manual.mjs`);
     writeFileSync(file, code);
     t.after(() => rmSync(file));
     const env = { ...process.env, NO_COLOR: "1", DO_NOT_TRACK: "1", DENO_NO_UPDATE_CHECK: "1" };

@@ -27,9 +27,10 @@ public final class NodePackage {
             Command.of("rm", "-rf", folder).run().requireDone();
             Files.createDirectories(folder);
             String script =
-                    "tar -c --exclude=node_modules --exclude=build node vectors | tar -x -C '%s'";
-            Toolchain.shell(Toolchain.CLIENTS, script.formatted(folder)).run().requireDone();
-            Path node = folder.resolve("node");
+                    "tar -c --exclude=node_modules --exclude=build clients/node clients/vectors"
+                            + " docs/clients/node.md docs/reference/node.md | tar -x -C '%s'";
+            Toolchain.shell(Toolchain.ROOT, script.formatted(folder)).run().requireDone();
+            Path node = folder.resolve("clients/node");
             download(node);
             Command.of(node.resolve("node_modules/.bin/tsc")).in(node).run().requireDone();
             copy = node;
