@@ -239,16 +239,17 @@ final class RestoreMethod {
             return CompletableFuture.completedFuture(null);
         }
         TakeOverCheck check = new TakeOverCheck(bucket, image, tier);
+        // The advice comes first, because long messages are shortened.
+        String refusal =
+                "taking over would delete records that '%s' lacks. To keep them instead of what was written here, delete the topic and restore it again."
+                                .formatted(request.getTopic())
+                        + " To delete them, give --accept-loss: ";
         return check.loss()
                 .thenAccept(
                         loss ->
                                 loss.ifPresent(
                                         records -> {
-                                            throw StoreAdmission.refusal(
-                                                    ("taking over would delete records of the former cluster that '%s' does not have: %s."
-                                                                    + " To keep them instead of what was written here, delete the topic and restore it again. To delete them, give --accept-loss")
-                                                            .formatted(
-                                                                    request.getTopic(), records));
+                                            throw StoreAdmission.refusal(refusal + records);
                                         }));
     }
 

@@ -66,7 +66,7 @@ final class RestoreSource {
             throw StatusTranslator.toException(
                     LogFailure.of(
                             LogError.UNKNOWN_TOPIC,
-                            "%s has no topic '%s'%s: 'taffrail tier list' shows its topics. To undelete one, first put back the tier that 'topic delete' printed"
+                            "%s has no topic '%s'%s: 'taffrail tier list' shows its topics. To undelete one, wait until its deletion has ended, and then put back the tier that 'topic delete' printed"
                                     .formatted(
                                             location,
                                             topic,

@@ -5,13 +5,14 @@ import io.taffrail.api.v1.RestoreTopicRequest;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
+import io.taffrail.tier.bucket.OlderRecords;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Forecast of what a cluster deletes after a restore (S14). Pure. */
+/** Forecast of what a restore leaves out, and of what the cluster then deletes (S14). Pure. */
 final class RestoreWarnings {
     private RestoreWarnings() {}
 
@@ -20,6 +21,7 @@ final class RestoreWarnings {
             StoredTopic topic, RestoreTopicRequest request, String clusterId, long nowMs) {
         List<String> warnings = new ArrayList<>();
         ofRehearsal(topic.tier()).ifPresent(warnings::add);
+        warnings.addAll(ofOlderRecords(topic, request.getTakeOver(), nowMs));
         for (TopicSetting setting :
                 List.of(TopicSetting.RETENTION_MS, TopicSetting.RETENTION_BYTES)) {
             long limit = limit(request.getConfigsOrDefault(setting.key(), "-1"));
@@ -50,6 +52,18 @@ final class RestoreWarnings {
                                 .formatted(topic.clusterId(), written, topic.bytes()));
             }
             warnings.add(ofTakeOver(topic.tier().tierId()));
+        }
+        return warnings;
+    }
+
+    /** Leaves none out at a take-over, after which no former leader is expected to delete them. */
+    private static List<String> ofOlderRecords(StoredTopic topic, boolean takesOver, long nowMs) {
+        List<OlderRecords> older =
+                takesOver ? topic.olderRecords() : topic.lastingOlderRecords(nowMs);
+        List<String> warnings = new ArrayList<>(OlderRecords.warnings(topic.name(), older));
+        if (takesOver && !older.isEmpty()) {
+            warnings.add(
+                    "make that copy now: this cluster deletes these older records when the restored records of their partition have expired, or with the topic");
         }
         return warnings;
     }

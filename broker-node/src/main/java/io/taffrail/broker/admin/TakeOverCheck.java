@@ -10,6 +10,7 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.bucket.OlderRecords;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.format.ObjectKey;
@@ -62,6 +63,20 @@ record TakeOverCheck(Bucket bucket, MetadataImage image, TopicTier tier) {
                     "objects of partition %d whose manifest is missing".formatted(partition));
         }
         TierState state = image.tiers().stateOf(tier.topicId(), partition);
+        Optional<OlderRecords> older =
+                survey.older()
+                        .filter(
+                                found ->
+                                        state.outdated()
+                                                || found.fromOffset() < state.logStartOffset());
+        if (older.isPresent() && !sparesFormerTiers(objects, state)) {
+            return Optional.of(
+                    "the offsets %d to %d of partition %d in an older manifest"
+                            .formatted(
+                                    older.get().fromOffset(),
+                                    older.get().endOffset() - 1,
+                                    partition));
+        }
         if (state.outdated()) {
             return Optional.empty(); // its leader will begin with that manifest (S16)
         }
@@ -72,6 +87,15 @@ record TakeOverCheck(Bucket bucket, MetadataImage image, TopicTier tier) {
                 ? Optional.of(
                         "the offsets %d to %d of partition %d".formatted(from, end - 1, partition))
                 : Optional.empty();
+    }
+
+    /** Returns whether the restore has seen to it that sweeps still keep the former objects. */
+    private static boolean sparesFormerTiers(PartitionObjects objects, TierState state)
+            throws StoreException {
+        return !state.outdated()
+                && state.uploaded().isPresent()
+                && state.logStartOffset()
+                        < objects.manifest(state.uploaded().get()).getSweepFormerFromOffset();
     }
 
     private long inheritedEnd(PartitionObjects objects, TierState state) throws StoreException {

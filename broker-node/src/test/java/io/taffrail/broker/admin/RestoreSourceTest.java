@@ -109,6 +109,7 @@ class RestoreSourceTest {
                                 OptionalLong.of(0),
                                 failure,
                                 0,
+                                Optional.empty(),
                                 Optional.empty())));
     }
 

@@ -6,6 +6,7 @@ import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
+import io.taffrail.model.Clock;
 import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.tier.bucket.Bucket;
@@ -43,12 +44,16 @@ final class ListCommand implements Callable<Integer> {
 
     @Mixin private OutputOption output;
 
+    /** Time before the first listing, so that a slow one does not make new manifests look old. */
+    private long startMs;
+
     ListCommand(Streams streams) {
         this.streams = streams;
     }
 
     @Override
     public Integer call() throws IOException {
+        startMs = Clock.SYSTEM.wallMs();
         try (StoreReader reader = store.open()) {
             Bucket.Contents contents = reader.contents();
             Bucket.Inventory inventory = reader.describeAll(contents);
@@ -59,6 +64,9 @@ final class ListCommand implements Callable<Integer> {
             } else {
                 table(contents, topics, unreadable).writeTo(streams.out());
             }
+            topics.stream()
+                    .filter(topic -> contents.successorOf(topic.tier().tierId()).isEmpty())
+                    .forEach(topic -> older(topic).warn(streams));
             if (topics.isEmpty() && unreadable.isEmpty()) {
                 streams.err().println(reader.location() + " has no topics");
                 if (!StoreMarker.hasAny(reader.store())) {
@@ -71,7 +79,7 @@ final class ListCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private static Table table(
+    private Table table(
             Bucket.Contents contents, List<StoredTopic> topics, Map<TierId, String> unreadable) {
         Table table =
                 new Table(
@@ -110,7 +118,7 @@ final class ListCommand implements Callable<Integer> {
         return table;
     }
 
-    private static List<String> notes(Bucket.Contents contents, StoredTopic topic) {
+    private List<String> notes(Bucket.Contents contents, StoredTopic topic) {
         List<String> notes = new ArrayList<>();
         contents.successorOf(topic.tier().tierId())
                 .ifPresent(next -> notes.add("taken over by " + next));
@@ -120,7 +128,16 @@ final class ListCommand implements Callable<Integer> {
                 .ifPresent(names -> notes.add("damaged manifest in partition " + names));
         named(incomplete(topic))
                 .ifPresent(names -> notes.add("objects are missing in partition " + names));
+        named(older(topic).partitions())
+                .ifPresent(
+                        names ->
+                                notes.add(
+                                        "older manifests have more records in partition " + names));
         return notes;
+    }
+
+    private OlderRecordsReport older(StoredTopic topic) {
+        return OlderRecordsReport.of(topic, startMs);
     }
 
     private static Optional<String> named(List<Integer> partitions) {
@@ -145,6 +162,7 @@ final class ListCommand implements Callable<Integer> {
                 lines.line(
                         json -> {
                             fields(json, topic);
+                            older(topic).writeField(json);
                             tierField(
                                     json,
                                     "takenOverBy",

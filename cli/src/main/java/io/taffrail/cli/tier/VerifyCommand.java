@@ -11,6 +11,7 @@ import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.TierOption;
 import io.taffrail.cli.topic.TopicName;
+import io.taffrail.model.Clock;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
@@ -74,8 +75,11 @@ final class VerifyCommand implements Callable<Integer> {
                 }
             }
             for (Bucket.Folder folder : folders) {
+                long startMs = Clock.SYSTEM.wallMs();
                 StoredTopic stored = reader.describe(folder);
-                long found = report(stored, reader.check(stored));
+                OlderRecordsReport older = OlderRecordsReport.of(stored, startMs);
+                long found = report(stored, reader.check(stored), older);
+                older.warn(streams);
                 if (found > 0) {
                     noteRehearsal(stored.tier());
                 }
@@ -155,7 +159,8 @@ final class VerifyCommand implements Callable<Integer> {
     }
 
     /** Prints the result of a topic, and returns the number of its problems. */
-    private long report(StoredTopic stored, List<Result> results) throws IOException {
+    private long report(StoredTopic stored, List<Result> results, OlderRecordsReport older)
+            throws IOException {
         long objects = results.stream().mapToLong(Result::objects).sum();
         long bytes = results.stream().mapToLong(Result::bytes).sum();
         long problems = results.stream().mapToLong(each -> each.findings().size()).sum();
@@ -169,6 +174,7 @@ final class VerifyCommand implements Callable<Integer> {
                         JsonLines.int64(json, "intactObjects", objects);
                         JsonLines.int64(json, "intactBytes", bytes);
                         problemsField(json, results);
+                        older.writeField(json);
                     });
             return problems;
         }

@@ -319,7 +319,7 @@ class TieredToolsIT {
             assertThat(here.runHere("cluster", "health").out())
                     .contains("which only this cluster has");
             assertThat(run(here, 0, "topic delete taken"))
-                    .contains("not uploaded do not come back");
+                    .contains("not uploaded do not come back", "wait until 'taffrail tier list");
             run(here, 0, "topic delete witness");
             Deadline.await(
                     "the other topic's objects are gone",

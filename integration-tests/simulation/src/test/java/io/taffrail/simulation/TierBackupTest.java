@@ -253,6 +253,69 @@ final class TierBackupTest {
         assertThat(findings()).isEmpty();
     }
 
+    /** Leaves a store with the files from before and after an expiry, and without its topic. */
+    private void putBackABackupThatOnlyAddsFiles(boolean withOlderFiles) throws IOException {
+        set("retention.bytes", "1500");
+        assertThat(keys(".data")).isNotEmpty().doesNotContain(data.get(0));
+        SimulatedStore older = backup;
+        backup = bucket.snapshot();
+        deleteTopic();
+        putBack(backup.keys());
+        backup = older;
+        if (withOlderFiles) {
+            putBack(backup.keys());
+        }
+    }
+
+    /** Returns the warnings of a restore, or its refusal. */
+    private String answerTo(RestoreTopicRequest.Builder request) {
+        List<String> texts = new ArrayList<>();
+        cluster.admin()
+                .ask(
+                        "a restore",
+                        stub -> stub.restoreTopic(request.setTopic(TOPIC).build()),
+                        answer -> texts.addAll(answer.getWarningsList()),
+                        failure -> texts.add(String.valueOf(failure)));
+        settle();
+        return String.join("\n", texts);
+    }
+
+    @Test
+    void aRestoreNamesAndKeepsTheRecordsOfAnOlderManifest() throws IOException {
+        String manifest = keys(".manifest").get(0);
+        putBackABackupThatOnlyAddsFiles(/* withOlderFiles= */ true);
+
+        String answer = answerTo(RestoreTopicRequest.newBuilder().setTakeOver(true));
+        set("segment.ms", "1234"); // a commit and a sweep follow
+
+        assertThat(bucket.keys()).containsAll(backup.keys());
+        assertThat(answer).contains("partition 0", "offsets 0 to ", manifest, "make that copy now");
+    }
+
+    @Test
+    void aLaterTakeOverIsRefusedIfItWouldDeleteTheRecordsOfAnOlderManifest() throws IOException {
+        putBackABackupThatOnlyAddsFiles(/* withOlderFiles= */ false);
+        assertThat(answerTo(RestoreTopicRequest.newBuilder())).isEmpty();
+        putBack(backup.keys());
+
+        String answer = answerTo(RestoreTopicRequest.newBuilder().setTakeOver(true));
+
+        assertThat(bucket.keys()).containsAll(backup.keys());
+        assertThat(answer).contains("offsets 0 to ", "older manifest", "--accept-loss");
+    }
+
+    @Test
+    void aLaterTakeOverKeepsTheOlderRecordsThatTheRestoreHasSeen() throws IOException {
+        putBackABackupThatOnlyAddsFiles(/* withOlderFiles= */ true);
+        cluster.runFor(Duration.ofMinutes(1));
+        assertThat(answerTo(RestoreTopicRequest.newBuilder())).contains("older manifest");
+
+        restore(RestoreTopicRequest.newBuilder());
+
+        assertThat(keys("taken-over")).isNotEmpty();
+        assertThat(bucket.keys()).containsAll(backup.keys());
+    }
+
     @Test
     void aRestoreRetriesATransientError() throws IOException {
         deleteTopic();

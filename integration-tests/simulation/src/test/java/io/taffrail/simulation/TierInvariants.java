@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
@@ -397,8 +398,28 @@ final class TierInvariants implements SimBucket.Listener {
                                                         found ->
                                                                 !onlyRead.contains(
                                                                         found.name().tierId()))
+                                                .filter(found -> !isSpared(found))
                                                 .isPresent())
                 .toList();
+    }
+
+    /**
+     * Returns whether an object is in a former tier in which a restore has met older records (S14).
+     */
+    private boolean isSpared(ObjectKey key) {
+        return partitions().stream()
+                .filter(entry -> entry.partition() == key.partition())
+                .flatMap(entry -> committed(entry).stream())
+                .map(BucketContents.Restorable::manifest)
+                .filter(
+                        manifest ->
+                                manifest.getLogStartOffset() < manifest.getSweepFormerFromOffset())
+                .flatMap(
+                        manifest ->
+                                TierTranslator.toModel(manifest.getTopic().getPlace())
+                                        .former()
+                                        .stream())
+                .anyMatch(former -> former.tierId().equals(key.name().tierId()));
     }
 
     /**

@@ -36,12 +36,14 @@ public final class PartitionSurvey {
      * @param intact the same with the objects that exist. After a loss there may be gaps between
      *     them
      * @param skippedOffsets size of these gaps, and of those that earlier restores have bridged
+     * @param older records before them, which only an older manifest has
      */
     public record Result(
             Optional<TierManifest> found,
             TierManifest intact,
             long skippedOffsets,
-            Optional<Loss> loss) {
+            Optional<Loss> loss,
+            Optional<OlderRecords> older) {
         /** Returns whether an offset of this range is in no intact object. */
         public boolean lacksAny(long fromOffset, long endOffset) {
             long next = fromOffset;
@@ -104,13 +106,18 @@ public final class PartitionSurvey {
             }
         }
         addUnnamed(manifest);
+        Optional<OlderRecords> older = new OlderManifests(objects, sizes, manifest).find();
         if (causes.isEmpty()) {
-            return new Result(found, manifest, bridgedIn(manifest), Optional.empty());
+            return new Result(found, manifest, bridgedIn(manifest), Optional.empty(), older);
         }
         TierManifest intact = intact(manifest);
         long skipped = sizeOf(gaps(intact.getLogStartOffset(), intact.getEnd().getOffset()));
         return new Result(
-                found, intact, skipped + bridgedIn(intact), Optional.of(loss(manifest, intact)));
+                found,
+                intact,
+                skipped + bridgedIn(intact),
+                Optional.of(loss(manifest, intact)),
+                older);
     }
 
     private void list(String folder) throws StoreException {

@@ -33,6 +33,7 @@ public record StoredTopic(
      * @param failure reason why its highest manifest cannot be read
      * @param skippedOffsets number of offsets between start and end that have no object
      * @param loss reason why a restore would lack records that were uploaded
+     * @param older records that a restore would leave out, because only an older manifest has them
      */
     public record Partition(
             int partition,
@@ -43,7 +44,8 @@ public record StoredTopic(
             OptionalLong expiryTimeMs,
             Optional<String> failure,
             long skippedOffsets,
-            Optional<Loss> loss) {
+            Optional<Loss> loss,
+            Optional<OlderRecords> older) {
 
         static Partition unreadable(int partition, String failure) {
             return new Partition(
@@ -55,6 +57,7 @@ public record StoredTopic(
                     OptionalLong.empty(),
                     Optional.of(failure),
                     0,
+                    Optional.empty(),
                     Optional.empty());
         }
 
@@ -71,7 +74,8 @@ public record StoredTopic(
                             .findFirst(),
                     Optional.empty(),
                     survey.skippedOffsets(),
-                    survey.loss());
+                    survey.loss(),
+                    survey.older());
         }
 
         /** Returns whether the store has no manifest of this partition. */
@@ -87,6 +91,16 @@ public record StoredTopic(
 
     public long bytes() {
         return partitions.stream().mapToLong(Partition::bytes).sum();
+    }
+
+    /** Returns the records that only older manifests have, in the order of the partitions. */
+    public List<OlderRecords> olderRecords() {
+        return partitions.stream().flatMap(each -> each.older.stream()).toList();
+    }
+
+    /** Returns the same without those that a running leader may be deleting right now. */
+    public List<OlderRecords> lastingOlderRecords(long nowMs) {
+        return olderRecords().stream().filter(each -> !each.mayBeExpiring(nowMs)).toList();
     }
 
     /** Returns the time of the newest manifest. */

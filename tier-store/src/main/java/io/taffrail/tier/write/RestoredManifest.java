@@ -51,8 +51,9 @@ public final class RestoredManifest {
                         Math.addExact(formerEpoch, EPOCH_MARGIN),
                         0);
         long endOffset = former.getEnd().getOffset();
+        // Missing objects may still arrive, and the operator may want the older records back.
         long sweepFrom =
-                source.loss().isPresent()
+                source.loss().isPresent() || source.older().isPresent()
                         ? Math.max(endOffset, former.getLogStartOffset() + 1)
                         : former.getSweepFormerFromOffset();
         Uploaded pointer =
