@@ -306,7 +306,7 @@ class ConnectorsIT {
         }
         send(old, 100, 1_100);
         String settings =
-                Page.read(Path.of("../../docs/clients/kafka.md")).blocks().stream()
+                Page.read(Path.of("../../docs/recipes/from-kafka.md")).blocks().stream()
                         .filter(block -> block.language().equals("properties"))
                         .findFirst()
                         .orElseThrow()

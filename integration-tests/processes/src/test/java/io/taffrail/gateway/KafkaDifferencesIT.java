@@ -51,7 +51,7 @@ class KafkaDifferencesIT {
      * each.
      */
     private static Pattern known() throws IOException {
-        String manual = Files.readString(Path.of("../../docs/clients/kafka.md"));
+        String manual = Files.readString(Path.of("../../docs/reference/kafka.md"));
         List<String> patterns = new ArrayList<>();
         for (String line : Files.readAllLines(KNOWN)) {
             if (line.startsWith(" ")) {
