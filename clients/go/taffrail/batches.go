@@ -38,15 +38,17 @@ func (c *Consumer) Poll(ctx context.Context, options BatchOptions) (records []Re
 		return nil, err
 	}
 	if err := c.enter(polling); err != nil {
+		if c.lossAfterPoll() != nil { // the goroutine that has called Close may have ignored it
+			err = c.withLostOutput(ctx, err)
+		}
 		return nil, err
 	}
 	defer c.exit()
 	staysOpen := false
 	defer func() {
 		if !staysOpen {
-			if last := c.end(context.WithoutCancel(ctx), false); last != nil {
-				err = errors.Join(err, last)
-			}
+			last := c.end(context.WithoutCancel(ctx), false)
+			err = join(c.withLostOutput(ctx, err), last)
 		}
 	}()
 	if err := c.client.subscribe(ctx, c); err != nil {

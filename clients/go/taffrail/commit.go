@@ -46,13 +46,15 @@ func (c *Consumer) commit(ctx context.Context, choose func(*inbox) (map[*holding
 	if err != nil || len(wanted) == 0 {
 		return false, err
 	}
-	stored, err = s.awaitStored(ctx, wanted)
+	if stored, err = s.awaitStored(ctx, wanted); err != nil {
+		return stored, c.withLostOutput(ctx, err)
+	}
 	isFinished := false
-	s.locked(func(in *inbox) { isFinished = err == nil && c.staying != nil && !in.hasUncommitted() })
+	s.locked(func(in *inbox) { isFinished = c.staying != nil && !in.hasUncommitted() })
 	if isFinished {
 		c.leave(ctx)
 	}
-	return stored, err
+	return stored, nil
 }
 
 // awaitStored reports false if a partition was lost before its position was stored.

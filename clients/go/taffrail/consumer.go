@@ -8,6 +8,7 @@ import (
 	"errors"
 	"math"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	pb "taffrail.io/api/taffrail/v1"
@@ -46,6 +47,7 @@ type Consumer struct {
 	counters         counters
 	failureLog       tally
 	looping, workers goroutines
+	isLossReturned   atomic.Bool // a call has returned the failure of an output
 
 	// The subscription's lock guards the rest.
 	form     form
@@ -66,7 +68,9 @@ func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerO
 	return &Consumer{client: c, subscription: sub, settings: s, group: group}
 }
 
-// Consume runs a new member of a group; see [Consumer.Run].
+// Consume passes the records of a topic to the handler, one at a time, as a new member of a group. It
+// commits those that are done, and returns when the context ends or the handler fails. With [Retrying],
+// it skips a record after its last attempt by default. For a service, use [Consumer.Process].
 func (c *Client) Consume(ctx context.Context, topic, group string, handle Handler, options ...ConsumerOption) error {
 	consumer := c.NewConsumer([]string{topic}, group, options...)
 	if consumer.settings.manual {
@@ -76,7 +80,7 @@ func (c *Client) Consume(ctx context.Context, topic, group string, handle Handle
 	return consumer.Run(ctx, handle)
 }
 
-// Read passes the records of a topic to the handler, without a group. It ends as [Consumer.Run] does,
+// Read passes the records of a topic to the handler, without a group. It ends as [Client.Consume] does,
 // or with nil at the end that the options name.
 func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, handle Handler) error {
 	if !isName(topic) {
@@ -92,7 +96,10 @@ func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, ha
 
 // Run passes records to the handler, one at a time, and commits those that are done. It leaves the
 // group and returns when the context ends or the handler fails. The next owner of a partition
-// begins with the record that failed. A consumer runs once. For a service, see [Consumer.Process].
+// begins with the record that failed. A consumer runs once.
+//
+// Deprecated: With [Retrying], Run skips records by default. Use [Consumer.Process], which skips none
+// unless you ask for that. With [ManualCommit], use [Consumer.Poll].
 func (c *Consumer) Run(ctx context.Context, handle Handler) error {
 	if handle == nil {
 		return errNoHandler

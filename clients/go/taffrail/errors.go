@@ -3,6 +3,7 @@
 package taffrail
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -56,6 +57,19 @@ func newError(c codes.Code, reason, format string, args ...any) *Error {
 
 func errClosed() *Error {
 	return newError(codes.FailedPrecondition, "CLIENT_CLOSED", "the client is closed")
+}
+
+// isRequestedEnd reports whether a loop has ended by its context or by Close.
+func isRequestedEnd(ctx context.Context, err error) bool {
+	return Reason(err) == "CLIENT_CLOSED" || (ctx.Err() != nil && errors.Is(err, ctx.Err()))
+}
+
+// join is like errors.Join, but does not wrap a single error, which callers may compare with ==.
+func join(first, second error) error {
+	if first == nil || second == nil {
+		return cmp.Or(first, second)
+	}
+	return errors.Join(first, second)
 }
 
 func errTopicName() *Error {

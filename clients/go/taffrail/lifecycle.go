@@ -65,10 +65,9 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 		isStop := isOnlyStop(err)
 		last := c.end(context.WithoutCancel(ctx), isStop || (err != nil && errors.Is(err, ctx.Err())))
 		if isStop {
-			err = cmp.Or(last, c.lostOutput(ctx))
-		} else if last != nil {
-			err = errors.Join(err, last)
+			err = nil
 		}
+		err = join(c.withLostOutput(ctx, err), last)
 	}()
 	if err == nil {
 		err = c.client.subscribe(ctx, c)
@@ -79,11 +78,27 @@ func (c *Consumer) loop(ctx context.Context, wanted form, prepare func(context.C
 	return err
 }
 
-// lostOutput returns the failure of an output that has prevented a commit, such as the last one.
-func (c *Consumer) lostOutput(ctx context.Context) error {
-	s, isLost := c.subscription, false
-	if s.locked(func(*inbox) { isLost = s.isLost }); isLost {
-		return s.outputs.wait(ctx)
+// withLostOutput adds the failure of an output that prevents commits to the result of a call.
+func (c *Consumer) withLostOutput(ctx context.Context, err error) error {
+	loss := c.subscription.outputs.loss()
+	if loss == nil {
+		return err
+	}
+	c.isLossReturned.Store(true)
+	if errors.Is(err, loss) {
+		return err
+	} else if isRequestedEnd(ctx, err) {
+		return loss // alone, because callers ignore the end that they have asked for
+	}
+	return join(err, loss)
+}
+
+// lossAfterPoll returns the failure of an output that neither Poll nor a commit has returned.
+func (c *Consumer) lossAfterPoll() error {
+	isPolling := false
+	c.subscription.locked(func(*inbox) { isPolling = c.form == polling })
+	if loss := c.subscription.outputs.loss(); loss != nil && isPolling && !c.isLossReturned.Load() {
+		return loss
 	}
 	return nil
 }
@@ -186,6 +201,9 @@ func (c *Consumer) leave(ctx context.Context) {
 // Close lets running handlers finish, commits their records unless commits are manual, and leaves the
 // group. It waits until the context ends, and at most for the [ReleaseTimeout]. The loop returns nil.
 // Inside a handler or callback, Close returns at once, and the consumer ends after that function.
+//
+// If a record from [Client.SendAsync] has failed and so prevents the last commit, the loop returns
+// that failure. After the last [Consumer.Poll], Close returns it.
 func (c *Consumer) Close(ctx context.Context) error {
 	c.subscription.locked(func(*inbox) { c.disposed = true })
 	if c.stop(ErrStop); c.isInside() {
@@ -202,8 +220,11 @@ func (c *Consumer) stop(why error) {
 	})
 }
 
-func (c *Consumer) awaitEnd(ctx context.Context) error {
-	defer c.leave(ctx)
+func (c *Consumer) awaitEnd(ctx context.Context) (err error) {
+	defer func() {
+		c.leave(ctx)
+		err = join(err, c.lossAfterPoll())
+	}()
 	limited, cancel := context.WithTimeout(ctx, c.settings.releaseTimeout())
 	defer cancel()
 	var isOwner, isHandling bool

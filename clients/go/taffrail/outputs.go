@@ -24,6 +24,7 @@ type outputs struct {
 	producer *producer
 	marked   atomic.Uint64 // serial of the last record before the latest finished input
 	unseen   *batch        // oldest that has failed
+	lost     *Error        // made once, so that callers can tell whether an error includes it
 	calls    map[*handlerCall]bool
 
 	goroutine string // of a serial loop during its turn, or of the latest Poll
@@ -159,13 +160,24 @@ func (o *outputs) wait(ctx context.Context) *Error {
 		await(ctx, progress, time.Second)
 		p.mu.Lock()
 	}
-	if !o.isLost() {
-		return nil
+	return o.lossLocked()
+}
+
+// loss is like wait, but returns at once.
+func (o *outputs) loss() *Error {
+	o.producer.mu.Lock()
+	defer o.producer.mu.Unlock()
+	return o.lossLocked()
+}
+
+func (o *outputs) lossLocked() *Error {
+	if o.lost == nil && o.isLost() {
+		loss := *o.unseen.err
+		loss.Message = fmt.Sprintf("records for topic %s have failed, so the input that came before them is not committed and will be repeated: %s",
+			o.unseen.place.Topic, loss.Message)
+		o.lost = &loss
 	}
-	loss := *o.unseen.err
-	loss.Message = fmt.Sprintf("records for topic %s have failed, so the input that came before them is not committed and will be repeated: %s",
-		o.unseen.place.Topic, loss.Message)
-	return &loss
+	return o.lost
 }
 
 // setCommitting keeps a commit in a callback from waiting for that callback, and for those behind it.

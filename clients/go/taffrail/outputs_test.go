@@ -4,6 +4,9 @@ package taffrail
 
 import (
 	"context"
+	"errors"
+	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -150,28 +153,30 @@ func onAnotherGoroutine(ctx context.Context, call func(context.Context) error) e
 	return <-result
 }
 
+type handler = func(context.Context) error
+
+var loops = map[string]func(context.Context, *Consumer, handler) error{
+	"Run": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.Run(ctx, func(ctx context.Context, _ *Record) error { return h(ctx) })
+	},
+	"Process": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.Process(ctx, ProcessOptions{Concurrency: 2}, func(ctx context.Context, _ *Record) error { return h(ctx) })
+	},
+	"RunBatches": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.RunBatches(ctx, func(ctx context.Context, _ []Record) error { return h(ctx) })
+	},
+	"ProcessBatches": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.ProcessBatches(ctx, BatchOptions{MaxRecords: 1}, func(ctx context.Context, _ []Record) error { return h(ctx) })
+	},
+	"RunTransactions": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.RunTransactions(ctx, TransactionOptions{}, func(ctx context.Context, _ *Transaction, _ []Record) error { return h(ctx) })
+	},
+}
+
 func TestAFlushCountsOnlyOnTheGoroutineOfAHandlerOrWithItsContext(t *testing.T) {
 	ctx, client, topic, out := withOutput(t)
 	must(0, client.CreateTopic(ctx, NewTopic{Name: topic + "-one", Partitions: 1}))
 	must(client.Append(ctx, topic+"-one", 0, Record{}))
-	type handler = func(context.Context) error
-	loops := map[string]func(*Consumer, handler) error{
-		"Run": func(c *Consumer, h handler) error {
-			return c.Run(ctx, func(ctx context.Context, _ *Record) error { return h(ctx) })
-		},
-		"Process": func(c *Consumer, h handler) error {
-			return c.Process(ctx, ProcessOptions{Concurrency: 2}, func(ctx context.Context, _ *Record) error { return h(ctx) })
-		},
-		"RunBatches": func(c *Consumer, h handler) error {
-			return c.RunBatches(ctx, func(ctx context.Context, _ []Record) error { return h(ctx) })
-		},
-		"ProcessBatches": func(c *Consumer, h handler) error {
-			return c.ProcessBatches(ctx, BatchOptions{MaxRecords: 1}, func(ctx context.Context, _ []Record) error { return h(ctx) })
-		},
-		"RunTransactions": func(c *Consumer, h handler) error {
-			return c.RunTransactions(ctx, TransactionOptions{}, func(ctx context.Context, _ *Transaction, _ []Record) error { return h(ctx) })
-		},
-	}
 	flushes := map[string]handler{
 		"goroutine": func(context.Context) error { return client.Flush(ctx) },
 		"context":   func(own context.Context) error { return onAnotherGoroutine(own, client.Flush) },
@@ -181,7 +186,7 @@ func TestAFlushCountsOnlyOnTheGoroutineOfAHandlerOrWithItsContext(t *testing.T) 
 		for shared, flush := range flushes {
 			t.Run(form+"/"+shared, func(t *testing.T) {
 				group := topic + form + shared
-				err := loop(client.NewConsumer([]string{topic + "-one"}, group), func(ctx context.Context) error {
+				err := loop(ctx, client.NewConsumer([]string{topic + "-one"}, group), func(ctx context.Context) error {
 					must(0, client.SendAsync(ctx, out, Record{}, nil))
 					expectEqual(t, flush(ctx) != nil, true)
 					return ErrStop
@@ -245,4 +250,95 @@ func TestATransactionWaitsForPlainSends(t *testing.T) {
 	})
 	expectLoss(t, err, out)
 	expectLeftAt(t, client, topic, 1)
+}
+
+// expectOnlyLoss also checks that a program which ignores the end that it has asked for sees the error.
+func expectOnlyLoss(t *testing.T, err error, out string) {
+	t.Helper()
+	if expectLoss(t, err, out); errors.Is(err, context.Canceled) || Reason(err) == "CLIENT_CLOSED" {
+		t.Errorf("the error looks like a normal end: %v", err)
+	}
+}
+
+func TestEachEndOfALoopReturnsTheFailureOfItsLastOutput(t *testing.T) {
+	ctx, admin, topic, out := withOutput(t)
+	must(0, admin.CreateTopic(ctx, NewTopic{Name: topic + "-one", Partitions: 1}))
+	must(admin.Append(ctx, topic+"-one", 0, Record{}))
+	for form, loop := range loops {
+		for _, end := range []string{"ErrStop", "context", "Consumer.Close", "Client.Close"} {
+			t.Run(form+"/"+end, func(t *testing.T) {
+				client, group := must(Connect(ctx, os.Getenv("TAFFRAIL_TEST_NODE"), WithLinger(time.Minute))), topic+form+end
+				defer client.Close(ctx)
+				running, cancel := context.WithCancel(ctx)
+				defer cancel()
+				consumer := client.NewConsumer([]string{topic + "-one"}, group)
+				expectOnlyLoss(t, loop(running, consumer, func(context.Context) error {
+					must(0, client.SendAsync(ctx, out, Record{}, nil))
+					switch end {
+					case "ErrStop":
+						return ErrStop
+					case "context":
+						cancel()
+						return nil
+					case "Consumer.Close":
+						go consumer.Close(ctx)
+					default:
+						go client.Close(ctx)
+					}
+					consumer.subscription.until(ctx, func() bool { return consumer.stopping != nil })
+					return nil
+				}), out)
+				expectLeftAt(t, admin, group, 0)
+			})
+		}
+	}
+}
+
+func TestEachEndOfAWorkerReturnsTheFailureOfItsLastOutput(t *testing.T) {
+	for _, end := range []string{"ErrStop", "context", "Close"} {
+		t.Run(end, func(t *testing.T) {
+			ctx, client, topic, out := withOutput(t)
+			must(0, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic}, LastRecords(1)))
+			running, cancel := context.WithCancel(ctx)
+			defer cancel()
+			expectOnlyLoss(t, client.Work(running, topic, func(context.Context, *Task) error {
+				must(0, client.SendAsync(ctx, out, Record{}, nil))
+				switch end {
+				case "ErrStop":
+					return ErrStop
+				case "context":
+					cancel()
+					return nil
+				}
+				return client.closeConsumers(ctx) // the first step of Close, which then waits for this handler
+			}, 1), out)
+		})
+	}
+}
+
+func TestTheErrorOfAHandlerDoesNotHideTheFailureOfAnOutput(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	err := client.Consume(ctx, topic, topic, func(ctx context.Context, r *Record) error {
+		if r.Offset > 0 {
+			return io.EOF
+		}
+		return client.SendAsync(ctx, out, Record{}, nil)
+	})
+	expectLoss(t, err, out)
+	expectError(t, err, io.EOF)
+}
+
+func TestCloseReturnsTheFailureThatPollHasNotReturned(t *testing.T) {
+	ctx, client, topic, out := withOutput(t)
+	consumer := client.NewConsumer([]string{topic}, topic)
+	must(consumer.Poll(ctx, BatchOptions{MaxRecords: 3, MaxWait: time.Minute}))
+	must(0, client.SendAsync(ctx, out, Record{}, nil))
+	ended, cancel := context.WithCancel(ctx)
+	cancel()
+	expectError(t, errorOf(consumer.Poll(ended, BatchOptions{})), context.Canceled)
+
+	expectOnlyLoss(t, consumer.Close(ctx), out)
+	expectOnlyLoss(t, errorOf(consumer.Poll(ctx, BatchOptions{})), out)
+	expectEqual(t, Reason(errorOf(consumer.Poll(ctx, BatchOptions{}))), "CLIENT_CLOSED")
+	expectLeftAt(t, client, topic, 0)
 }

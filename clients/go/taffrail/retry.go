@@ -58,7 +58,7 @@ func (c *Consumer) runFailures() (*failures, error) {
 
 func (c *Consumer) processFailures() (*failures, error) {
 	if c.settings.manual {
-		return nil, errors.New("taffrail: Process and ProcessBatches commit by themselves; with ManualCommit, use Poll or Run")
+		return nil, errors.New("taffrail: Process and ProcessBatches commit by themselves; with ManualCommit, use Poll")
 	}
 	policy, err := cmp.Or(c.settings.retry, &Retry{}).resolve(KeepTrying, c.settings.membership.GetTopics())
 	return &failures{consumer: c, policy: policy, patient: true}, err

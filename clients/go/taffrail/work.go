@@ -110,8 +110,7 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 	unreported := w.settler.finish()
 	endStream()
 	stream.Wait()
-	isAsked := Reason(w.err) == "CLIENT_CLOSED" || (ctx.Err() != nil && errors.Is(w.err, ctx.Err()))
-	if isOnlyStop(w.err) || (unreported != nil && isAsked) {
+	if isOnlyStop(w.err) || (unreported != nil && isRequestedEnd(ctx, w.err)) {
 		return unreported // alone, because callers ignore the end that they have asked for
 	} else if unreported != nil && !errors.Is(w.err, unreported) {
 		return errors.Join(w.err, unreported)
