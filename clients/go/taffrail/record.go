@@ -5,6 +5,7 @@ package taffrail
 import (
 	"bytes"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,6 +17,8 @@ import (
 )
 
 const deliverAtHeader = "taffrail-deliver-at"
+
+var errTombstone = errors.New("the record is a tombstone, which has no value")
 
 // Record is a record to send, or one that was read.
 type Record struct {
@@ -41,11 +44,45 @@ type Record struct {
 // WithDeliverAt returns a copy that no work queue delivers before a time. It replaces an earlier
 // due time, and the zero time removes that. Consumers get the record at once.
 func (r Record) WithDeliverAt(due time.Time) Record {
-	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h Header) bool { return h.Key == deliverAtHeader })
-	if !due.IsZero() {
-		r.Headers = append(r.Headers, Header{deliverAtHeader, strconv.AppendInt(nil, due.UnixMilli(), 10)})
+	if due.IsZero() {
+		return r.withoutHeader(deliverAtHeader)
 	}
+	return r.WithHeader(deliverAtHeader, strconv.FormatInt(due.UnixMilli(), 10))
+}
+
+// WithHeader returns a copy with a header, which replaces all earlier ones of that name.
+func (r Record) WithHeader(name, value string) Record {
+	r = r.withoutHeader(name)
+	r.Headers = append(r.Headers, Header{name, []byte(value)})
 	return r
+}
+
+func (r Record) withoutHeader(name string) Record {
+	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h Header) bool { return h.Key == name })
+	return r
+}
+
+// Header returns the value of the last header with a name, or "" if there is none.
+func (r Record) Header(name string) string {
+	for _, header := range slices.Backward(r.Headers) {
+		if header.Key == name {
+			return string(header.Value)
+		}
+	}
+	return ""
+}
+
+// DecodeJSON passes the value to [json.Unmarshal]. Its error names the record's topic, partition and
+// offset. To send JSON, set Value to the result of [json.Marshal].
+func (r Record) DecodeJSON(into any) error {
+	err := errTombstone
+	if r.Value != nil {
+		err = json.Unmarshal(r.Value, into)
+	}
+	if err != nil {
+		return fmt.Errorf("taffrail: cannot decode the JSON at topic %s, partition %d, offset %d: %w", r.Topic, r.Partition, r.Offset, err)
+	}
+	return nil
 }
 
 // wasRead does not go by Topic, which users of Kafka's clients set in new records.

@@ -33,7 +33,7 @@ const (
 // Node is a running node with free ports and a temporary folder. It also ends with the test process.
 type Node struct {
 	Bootstrap string `json:"bootstrap"` // host:port for [taffrail.Connect]
-	HTTP      string `json:"http"`      // host:port of the console and the metrics
+	HTTP      string `json:"http"`      // host:port of the metrics and the health checks
 
 	stop func() error
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// The README's example covers a node that starts.
+// The guide's example covers a node that starts.
 
 func TestAMissingProgramSaysWhatToDo(t *testing.T) {
 	t.Setenv("TAFFRAIL", t.TempDir())
