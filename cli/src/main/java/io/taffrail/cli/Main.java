@@ -68,9 +68,11 @@ public final class Main {
             return ExitCode.USAGE;
         }
         Failures failures = new Failures(streams.err());
-        return commandLine(streams, environment, args)
+        CommandLine root = commandLine(streams, environment, args);
+        return root
                 // An argument that begins with @ is text, not a file with more arguments.
                 .setExpandAtFiles(false)
+                .setAllowOptionsAsOptionParameters(DashedValues.occurIn(root, args))
                 .registerConverter(Path.class, PathOption::read)
                 .setOut(
                         new PrintWriter(
@@ -138,7 +140,7 @@ public final class Main {
         commands.put("dev-cluster", () -> new DevClusterCommand(streams, main));
         commands.put("test-node", () -> new TestNodeCommand(streams));
         commands.put("topic", () -> TopicCommand.commandLine(streams, connection));
-        commands.put("produce", () -> ProduceCommand.commandLine(streams, connection));
+        commands.put("produce", () -> new ProduceCommand(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));
         commands.put("group", () -> GroupCommand.commandLine(streams, connection));
         commands.put("queue", () -> QueueCommand.commandLine(streams, connection));

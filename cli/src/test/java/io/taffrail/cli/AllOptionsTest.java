@@ -137,11 +137,6 @@ class AllOptionsTest {
                         each ->
                                 each instanceof OptionSpec option
                                         && List.of(option.names()).contains(name))
-                .filteredOn(
-                        each ->
-                                !each.command()
-                                        .qualifiedName()
-                                        .matches("taffrail (tier verify|topic restore)"))
                 .isNotEmpty()
                 .allSatisfy(
                         each ->

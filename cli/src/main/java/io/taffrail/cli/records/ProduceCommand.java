@@ -26,16 +26,13 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
@@ -172,20 +169,13 @@ public final class ProduceCommand implements Callable<Integer> {
                             + " ${DEFAULT-VALUE}.")
     private int timeoutSeconds;
 
-    private ProduceCommand(Streams streams, Connection connection) {
+    public ProduceCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
     }
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        // Keys and messages are any text. Otherwise picocli would refuse --key -bX3 because of -b.
-        return new CommandLine(new ProduceCommand(streams, connection))
-                .setAllowOptionsAsOptionParameters(true);
-    }
-
     @Override
     public Integer call() throws IOException, InterruptedException {
-        refuseOptionAsValue();
         RecordMaker maker = maker();
         ProducerSettings settings =
                 ProducerSettings.defaults()
@@ -206,23 +196,6 @@ public final class ProduceCommand implements Callable<Integer> {
             }
         }
         return ExitCode.OK;
-    }
-
-    /** Refuses {@code --key --whole-file}, in which the key was forgotten. */
-    private void refuseOptionAsValue() {
-        List<String> words = spec.root().commandLine().getParseResult().originalArgs();
-        Map<String, OptionSpec> options = spec.optionsMap();
-        for (int n = 0; n + 1 < words.size(); n++) {
-            OptionSpec option = options.get(words.get(n));
-            String next = words.get(n + 1);
-            if (option != null
-                    && option.arity().min() > 0
-                    && options.containsKey(next.split("=", 2)[0])) {
-                throw wrong(
-                        "%1$s needs a value, but the option '%2$s' follows. If that is the value, write %1$s=%2$s"
-                                .formatted(option.longestName(), next));
-            }
-        }
     }
 
     private InputStream input() throws IOException {

@@ -11,7 +11,7 @@ import picocli.CommandLine.Command;
         description = {
             "Recover a cluster from the data directories of its stopped nodes.",
             "Use it if a majority of the controllers is lost for good, or after restoring a backup. Stop all nodes, inspect each one that is left,"
-                    + " plan once, and apply the plan on each of them. docs/operate/alerts.md has all steps."
+                    + " plan once, and apply the plan on each of them. docs/operate/disasters.md has all steps."
         })
 public final class RecoveryCommand {
     private RecoveryCommand() {}

@@ -45,7 +45,7 @@ final class VerifyCommand implements Callable<Integer> {
     @Mixin private OutputOption output;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "TOPIC",
             converter = TopicName.class,
             description = "Check only this topic.")

@@ -71,14 +71,14 @@ final class RestoreCommand implements Callable<Integer> {
     private boolean acceptLoss;
 
     @Option(
-            names = "--replication-factor",
+            names = {"-r", "--replication-factor"},
             paramLabel = "R",
             description =
                     "Create R replicas of each partition. Default: as before, but no more than there are brokers.")
     private Integer replicationFactor;
 
     @Option(
-            names = "--config",
+            names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
             description = "Replace a stored setting, such as retention.ms=-1. Can be repeated.")
     private Map<String, String> configs = Map.of();

@@ -180,10 +180,10 @@ class ProduceConsumeTest {
 
     @Test
     void aTextMayBeginLikeAShortOption() {
-        produce("", "one", "--key", "-bX3", "--message", "-pretty", "--message=-k");
+        produce("", "one", "--key", "-bX3", "--message", "-pretty", "--message", "-k");
 
-        assertThat(consume("one", "--format", "{key} {value}"))
-                .isEqualTo("-bX3 -pretty\n-bX3 -k\n");
+        assertThat(consume("one", "--format", "-n {key} {value}"))
+                .isEqualTo("-n -bX3 -pretty\n-n -bX3 -k\n");
     }
 
     @Test
