@@ -18,11 +18,11 @@ image:
 # The chart itself sets node.id, roles, rack, data.dir, controllers, insecure.listen and the addresses.
 config: {}
 
-# Topics, queues, rules and quotas, as the file of `taffrail apply` has them (docs/clients/command-line.md). A Job applies them after each
+# Topics, queues, rules and quotas, as the file of `taffrail apply` has them (docs/reference/command-rules.md). A Job applies them after each
 # installation and upgrade. It deletes no topic. Put names in quotes, because Helm reads no as false, and 1.10 as 1.1.
 apply: {}
 
-# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see "Larger volumes" in docs/install/kubernetes.md.
+# Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see docs/reference/helm-chart.md#larger-volumes.
 storage:
   size: 100Gi
   class: "" # default: the cluster's default storage class
@@ -180,7 +180,7 @@ kafkaGateway:
   enabled: false
   replicas: 2
   autoCreateTopics: false
-  # Secret with tls.crt and tls.key of the gateways, never that of a node: see "Kafka gateway" in docs/install/kubernetes.md. Clients
+  # Secret with tls.crt and tls.key of the gateways, never that of a node: see docs/reference/helm-chart.md#kafka-gateway. Clients
   # then use SASL_SSL with their tokens.
   tlsSecret: ""
   resources: {} # default: 250m of CPU, 1Gi of memory. The heap is 40 % of the memory limit, which must be at least 640Mi

@@ -33,7 +33,7 @@ final class Conflicts {
 
     static final String EXPOSED =
             ", which other machines may reach, but this node does not"
-                    + " enforce TLS: secure it (docs/install/security.md), listen on 127.0.0.1 or"
+                    + " enforce TLS: secure it (docs/install/three-machines.md), listen on 127.0.0.1 or"
                     + " [::1], or set insecure.listen=true if only"
                     + " trusted machines can reach this network";
 

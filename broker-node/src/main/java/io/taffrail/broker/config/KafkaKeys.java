@@ -71,7 +71,7 @@ final class KafkaKeys {
         if (SecurityKeys.needsCertificates(values)) {
             problems.add(
                     values.describe(LISTEN)
-                            + ", but Kafka's clients need tokens on a node that enforces TLS: set jwt.issuer, see docs/install/security.md");
+                            + ", but Kafka's clients need tokens on a node that enforces TLS: set jwt.issuer, see docs/install/users.md");
         }
     }
 

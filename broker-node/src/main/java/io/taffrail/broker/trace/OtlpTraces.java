@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Sender of spans to an OpenTelemetry collector. Spans wait in a queue of limited size. If the
  * collector is slow or away, further spans are dropped, and requests are not delayed. The names and
- * attributes of the spans are documented in {@code docs/operate/traces.md}.
+ * attributes of the spans are documented in {@code docs/reference/traces.md}.
  */
 public final class OtlpTraces implements RequestTraces {
     private static final AttributeKey<String> SYSTEM = AttributeKey.stringKey("messaging.system");

@@ -12,7 +12,7 @@ import java.util.function.Function;
 
 /**
  * Cluster and credentials that the environment and the file {@code ~/.config/taffrail/config.yaml}
- * name, as the command line reads them. See {@code docs/install/security.md}.
+ * name, as the command line reads them. See {@code docs/reference/security.md}.
  *
  * @param bootstrap addresses of brokers, {@code host:port,host:port,…}
  * @param rack see {@link ClientSettings#rack}
