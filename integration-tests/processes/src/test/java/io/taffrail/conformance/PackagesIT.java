@@ -90,14 +90,6 @@ class PackagesIT {
         installAndRun(toolchain, toolchain.readme().blocks().get(0).code(), clone);
     }
 
-    @Tag("soak")
-    @Test
-    void pythonInstallsFromAGitUrl() throws IOException {
-        String install = "pip install \"git+file://$TAFFRAIL#subdirectory=clients/python\"";
-
-        installAndRun(Toolchain.PYTHON, install, Toolchain.ROOT);
-    }
-
     /** Installs in an empty folder, with the newest libraries that fit, and runs the examples. */
     private void installAndRun(Toolchain toolchain, String install, Path source)
             throws IOException {

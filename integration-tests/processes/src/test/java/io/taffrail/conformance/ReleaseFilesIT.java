@@ -94,11 +94,7 @@ class ReleaseFilesIT {
 
     /** Returns the first code in a language from a page of the archive. */
     private static String example(String page, String language) throws IOException {
-        return Page.read(home.resolve("taffrail-" + VERSION).resolve(page)).blocks().stream()
-                .filter(block -> block.language().equals(language))
-                .findFirst()
-                .orElseThrow()
-                .code()
+        return Readme.first(Page.read(home.resolve("taffrail-" + VERSION).resolve(page)), language)
                 .replace("localhost:9650", bootstrap);
     }
 
@@ -132,14 +128,12 @@ class ReleaseFilesIT {
 
     @Test
     void theJarsRunTheirExample() throws IOException {
-        run(example("docs/clients/java.md", "sh").replace("\n", " --bootstrap " + bootstrap + "\n"));
+        run(
+                example("docs/clients/java.md", "sh")
+                        .replace("\n", " --bootstrap " + bootstrap + "\n"));
         Files.writeString(
                 home.resolve("Main.java"),
-                example("docs/clients/java.md", "java")
-                                .replace(
-                                        "\ntry (",
-                                        "class Main { public static void main(String[] args) { try (")
-                        + "}}");
+                Readme.asJavaProgram(example("docs/clients/java.md", "java")));
         assertThat(run("java -cp \"$TAFFRAIL/lib/*\" Main.java"))
                 .isEqualTo(example("docs/clients/java.md", "output"));
     }

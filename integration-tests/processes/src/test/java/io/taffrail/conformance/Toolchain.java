@@ -275,6 +275,14 @@ enum Toolchain {
         return Page.read(source().resolve("README.md"));
     }
 
+    Path guide() {
+        return ROOT.resolve("docs/clients/" + folderName + ".md");
+    }
+
+    Path reference() {
+        return ROOT.resolve("docs/reference/" + folderName + ".md");
+    }
+
     static Library python(String name, Object packages, String style) {
         List<String> command =
                 List.of(
