@@ -459,6 +459,7 @@ func (m *member) run(c command) error {
 	case c.Concurrency != nil:
 		return m.Process(m.life, taffrail.ProcessOptions{Concurrency: *c.Concurrency}, m.handle)
 	case c.Output == "":
+		//lint:ignore SA1019 released programs still call Run
 		return m.Run(m.life, m.handle)
 	}
 	return m.RunTransactions(m.life, taffrail.TransactionOptions{Name: c.Name}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
