@@ -31,7 +31,8 @@ final class JavaExamples implements AutoCloseable {
     /**
      * Compiles the examples into a folder.
      *
-     * @param pages examples of each page. The imports of the first apply to all of its page.
+     * @param pages examples of each page. The imports of the first apply to all of its page, and
+     *     those of a later one only to itself.
      */
     static JavaExamples compile(List<List<String>> pages, Path folder) throws IOException {
         Map<String, String> classOfCode = new HashMap<>();
@@ -40,7 +41,8 @@ final class JavaExamples implements AutoCloseable {
             for (String code : page) {
                 String name = "Example" + classOfCode.size();
                 classOfCode.put(code, name);
-                String source = source(name, lines(page.get(0), true), lines(code, false));
+                String imports = lines(page.get(0) + code, true);
+                String source = source(name, imports, lines(code, false));
                 arguments.add(Files.writeString(folder.resolve(name + ".java"), source).toString());
             }
         }

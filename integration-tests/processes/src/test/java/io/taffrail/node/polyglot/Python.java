@@ -22,8 +22,7 @@ public final class Python {
     private static final Path HOME = Path.of("target", "polyglot-python").toAbsolutePath();
     public static final Path INTERPRETER = HOME.resolve(Path.of("venv", "bin", "python"));
     private static final Path INSTALLED = HOME.resolve("installed.txt"); // written last
-    private static final Path PACKAGE =
-            Path.of("../../clients/python/src").toAbsolutePath().normalize();
+    static final Path PACKAGE = Path.of("../../clients/python/src").toAbsolutePath().normalize();
     private static final Path LOCK = HOME.resolve("lock");
 
     private final Path scripts;
