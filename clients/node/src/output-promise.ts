@@ -9,6 +9,7 @@ interface Source {
   topic: string;
   input: Input;
   failures: UnhandledFailures;
+  isWatched?: true;
   failed?: Output;
 }
 
@@ -17,17 +18,13 @@ interface Source {
  * rejection has a handler. This also notices when the handler was added, and how long it runs.
  */
 export class OutputPromise<T> extends Promise<T> {
-  #source?: Source;
-  #isAsked = false;
+  declare private source?: Source;
+  declare private asked?: true;
 
+  /** Converts a promise that no other code has. A new one around it would slow a forwarding loop by a third. */
   static of<T>(stored: Promise<T>, source: Source): Promise<T> {
-    const promise = new OutputPromise<T>((resolve, reject) => {
-      stored.then(resolve, (error: Error) => {
-        source.failed = { topic: source.topic, input: source.input, error };
-        reject(error);
-      });
-    });
-    promise.#source = source;
+    const promise = Object.setPrototypeOf(stored, OutputPromise.prototype) as OutputPromise<T>;
+    promise.source = source;
     return promise;
   }
 
@@ -35,10 +32,16 @@ export class OutputPromise<T> extends Promise<T> {
     onStored?: Reaction<T, A>,
     onFailed?: Reaction<unknown, B>,
   ): Promise<A | B> {
-    const source = this.#source;
+    const { source, asked } = this;
     if (!source) return super.then(onStored, onFailed);
-    const isLate = !this.#isAsked && source.input.state === "finished";
-    this.#isAsked = true;
+    this.asked = true;
+    if (!source.isWatched) {
+      // Not before the first handler, because Node would count this one and report no rejection.
+      source.isWatched = true;
+      const { topic, input } = source;
+      void super.then(undefined, (error: unknown) => (source.failed = { topic, input, error }));
+    }
+    const isLate = !asked && source.input.state === "finished";
     if (isLate) void super.then(undefined, () => source.failed && source.failures.lose(source.failed));
     const watched =
       typeof onFailed === "function"
@@ -46,7 +49,7 @@ export class OutputPromise<T> extends Promise<T> {
             source.failed ? source.failures.handOver(source.failed, thrown, onFailed) : onFailed(thrown)
         : undefined;
     const derived = super.then(onStored, watched) as OutputPromise<A | B>;
-    derived.#source = source;
+    derived.source = source;
     return derived;
   }
 
