@@ -63,7 +63,7 @@
       @for(GroupProgress progress : partitions.items())
         !{PartitionRef at = progress.partition();}
         <tr>
-          <th scope="row"><a href="${link("/topic", "topic", at.topic())}">${at.topic()}</a></th>
+          <th scope="row"><a href="${link("/records", "topic", at.topic())}">${at.topic()}</a></th>
           <td class="num">${at.partition()}</td>
           <td class="num">@if(progress.hasOffset())<a href="${link("/records", "topic", at.topic(), "partition", at.partition(), "from", "offset", "offset", progress.offset())}">${count(progress.offset())}</a>@else${UNKNOWN}@endif</td>
           <td class="num">${count(progress.lagRecords())}</td>

@@ -4,6 +4,7 @@
 @import io.taffrail.client.admin.QueueSettings
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
+@import io.taffrail.console.pages.QueueState
 @import io.taffrail.console.web.Parameters
 @param Frame frame
 @param Parameters query
@@ -17,6 +18,7 @@
   </div>
   <div id="figures" hx-swap-oob="true">
     @if(!queue.problem().isEmpty())<p class="note warn">${name(sentence(queue.problem()))}</p>@endif
+    @if(QueueState.lacksWorker(queue))<p class="note warn">There are tasks to do, but no worker is connected. Start a worker for this queue, or check why its workers have stopped.</p>@endif
     @if(queue.expiredTotal() > 0)<p class="note warn">Up to ${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
     @if(queue.deadLettersExpiredTotal() > 0)<p class="note warn">Up to ${count(queue.deadLettersExpiredTotal(), "dead letter")} expired: deleted from the dead topic before a redrive.</p>@endif
     <dl class="stats">
@@ -55,7 +57,7 @@
         @for(QueueDescription.Partition each : partitions.items())
           !{String topic = each.partition().topic();}
           <tr>
-            <th scope="row"><a href="${link("/topic", "topic", topic)}">${topic}</a></th>
+            <th scope="row"><a href="${link("/records", "topic", topic)}">${topic}</a></th>
             <td class="num">${each.partition().partition()}</td>
             <td class="num"><a href="${link("/records", "topic", topic, "partition", each.partition().partition(), "from", "offset", "offset", each.unfinishedOffset())}">${count(each.unfinishedOffset())}</a></td>
             <td class="num">${count(each.nextOffset())}</td><td class="num">${count(each.endOffset())}</td><td class="num">${count(each.open())}</td>

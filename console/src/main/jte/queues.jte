@@ -3,13 +3,20 @@
 @import io.taffrail.client.admin.QueueDescription
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
+@import io.taffrail.console.pages.QueueState
 @import io.taffrail.console.web.Parameters
 @import java.util.OptionalLong
 @param Frame frame
 @param Parameters query
 @param Paged<QueueDescription> queues
 @template.part.layout(frame = frame, title = "Queues", content = @`
-  <div class="title"><h1>Queues</h1><div class="actions">@template.part.search(query = query, label = "Search queues")</div></div>
+  <div class="title">
+    <h1>Queues</h1>
+    <div class="actions">
+      @template.part.search(query = query, label = "Search queues")
+      @if(!frame.readOnly())<button class="primary" data-open="create">Create queue</button>@endif
+    </div>
+  </div>
   <section class="card">
     <div class="scroll"><table id="queues" hx-swap-oob="true">
       <thead><tr>
@@ -20,16 +27,18 @@
         @for(QueueDescription queue : queues.items())
           <tr>
             <th scope="row"><a href="${link("/queue", "queue", queue.queue())}">${queue.queue()}</a>@if(!queue.problem().isEmpty()) <span class="badge warn">held up</span>@endif</th>
-            <td><a href="${link("/topic", "topic", queue.settings().topic())}">${queue.settings().topic()}</a></td>
-            <td class="num">${count(queue.workers())}</td><td class="num">${count(queue.unread(), queue.unreadExact())}</td><td class="num">${count(queue.waiting())}</td>
+            <td><a href="${link("/records", "topic", queue.settings().topic())}">${queue.settings().topic()}</a></td>
+            <td class="num">@if(QueueState.lacksWorker(queue))<span class="badge warn" title="There are tasks to do, but no worker is connected">no worker</span>@else${count(queue.workers())}@endif</td>
+            <td class="num">${count(queue.unread(), queue.unreadExact())}</td><td class="num">${count(queue.waiting())}</td>
             <td class="num">${count(queue.delayed())}</td><td class="num">${count(queue.held())}</td><td class="num">${count(queue.deadLetters(), queue.deadLettersExact())}</td>
             <td class="num">${count(OptionalLong.of(queue.expiredTotal()), false)}</td><td class="num">${queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN)}</td>
           </tr>
         @else
-          <tr><td class="empty" colspan="10">${query.has("q") ? "No queue has this text in its name." : "There are no queues yet, or none that you may see. Create one with 'taffrail queue create'."}</td></tr>
+          <tr><td class="empty" colspan="10">${query.has("q") ? "No queue has this text in its name." : "There are no queues yet, or none that you may see."}</td></tr>
         @endfor
       </tbody>
     </table></div>
     @template.part.pager(frame = frame, query = query, paged = queues)
   </section>
+  @if(!frame.readOnly())@template.part.createQueue(frame = frame)@endif
 `)

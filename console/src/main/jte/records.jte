@@ -46,4 +46,12 @@
     <div id="records" data-events="${query.at("/records/events")}"></div>
     <div id="end" role="status"></div>
   </section>
+  <section id="denied" class="card" hidden>
+    <h2>You may not read the records of this topic</h2>
+    <p class="note warn" role="status"></p>
+    <p>
+      It has ${count(topic.partitionCount(), "partition")} with ${records(topic)}. You can see its <a href="${link("/topic", "topic", topic.topic())}">partitions and sizes</a>,
+      its <a href="${link("/topic/settings", "topic", topic.topic())}">settings</a>, and <a href="./access">your permissions</a>.
+    </p>
+  </section>
 `)

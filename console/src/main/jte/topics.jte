@@ -39,7 +39,7 @@
       @for(TopicRow row : topics.items())
         !{TopicStatistics sums = row.sums();}
         <tr>
-          <th scope="row"><a href="${link("/topic", "topic", sums.topic().topic())}">${sums.topic().topic()}</a></th>
+          <th scope="row"><a href="${link("/records", "topic", sums.topic().topic())}">${sums.topic().topic()}</a></th>
           <td>
             @if(sums.leaderlessPartitionCount() > 0)<span class="badge bad">${count(sums.leaderlessPartitionCount())} without a leader</span>
             @elseif(sums.underReplicatedPartitionCount() > 0)<span class="badge warn">${count(sums.underReplicatedPartitionCount())} out of sync</span>

@@ -36,7 +36,7 @@
           <th scope="row"><code>${WriterIds.format(open.writerId())}</code></th>
           <td>@if(open.groupId().isEmpty())${UNKNOWN}@else<a href="${link("/groups/transactions", "group", open.groupId())}">${name(open.groupId())}</a>@endif</td>
           <td class="num">${open.number()}</td>
-          <td><a href="${link("/topic", "topic", open.partition().topic())}">${open.partition().topic()}</a></td>
+          <td><a href="${link("/records", "topic", open.partition().topic())}">${open.partition().topic()}</a></td>
           <td class="num">${open.partition().partition()}</td>
           <td class="num">${count(open.firstOffset())}</td>
           <td class="num">${count(open.recordCount())}</td>

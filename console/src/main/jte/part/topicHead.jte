@@ -17,8 +17,8 @@
   @endif
 </div>
 <nav class="tabs" aria-label="Topic">
-  @template.part.tab(href = link("/topic", "topic", its), label = "Partitions", current = frame.path().equals("/topic"))
   @template.part.tab(href = link("/records", "topic", its), label = "Records", current = frame.path().equals("/records"))
+  @template.part.tab(href = link("/topic", "topic", its), label = "Partitions", current = frame.path().equals("/topic"))
   @template.part.tab(href = link("/topic/groups", "topic", its), label = "Groups", current = frame.path().equals("/topic/groups"))
   @template.part.tab(href = link("/topic/settings", "topic", its), label = "Settings", current = frame.path().equals("/topic/settings"))
 </nav>

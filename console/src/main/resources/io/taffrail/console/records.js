@@ -89,6 +89,13 @@ handlers.newer = (data) => {
 handlers.status = (data) => (status.textContent = held ? `Paused. ${data}` : data);
 handlers.progress = (data) => (progress.value = Number(data));
 handlers.failure = fail;
+// A topic opens on this page, also for a visitor who may only describe it.
+handlers.denied = (data) => {
+  finish();
+  document.querySelector(".toolbar").hidden = list.closest(".card").hidden = true;
+  document.getElementById("denied").hidden = false;
+  document.querySelector("#denied .note").textContent = data;
+};
 handlers.error = () => fail("The connection to the console broke. Load the page again.");
 handlers.end = (data) => {
   finish();
@@ -108,6 +115,12 @@ pause?.addEventListener("click", () => {
   if (held) prepend(held);
   held = held ? null : [];
   pause.textContent = held ? "Resume" : "Pause";
+});
+
+// A tail shows a record that the visitor has sent. Other lists must be read again.
+const send = document.getElementById("send");
+send?.addEventListener("htmx:afterRequest", ({ detail }) => {
+  if (!pause && detail.xhr.status === 200) send.onclose = () => location.reload();
 });
 
 // A page that the browser keeps for its back button must not go on reading.

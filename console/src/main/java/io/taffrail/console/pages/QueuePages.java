@@ -3,7 +3,9 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.console.live.Reading;
 import io.taffrail.console.records.DeadLetterRow;
 import io.taffrail.console.records.Range;
 import io.taffrail.console.records.RangeReader;
@@ -83,6 +85,31 @@ final class QueuePages {
                                     Math.max(dead.redriveOffset().getAsLong(), end - DEAD_LETTERS),
                                     end);
                         });
+    }
+
+    static void create(Visit visit) throws IOException {
+        QueueForm form = QueueForm.read(visit.exchange().form());
+        // The brokers accept a queue that exists with the same settings, but ignore the start.
+        if (exists(visit, form.queue())) {
+            throw new Refusal(
+                    409,
+                    "The queue '%s' exists already. Nothing was changed.".formatted(form.queue()));
+        }
+        TaffrailClient.await(
+                visit.admin().createQueue(form.queue(), form.settings(), form.start()));
+        visit.changed(Format.link("/queue", "queue", form.queue()));
+    }
+
+    private static boolean exists(Visit visit, String queue) {
+        try {
+            TaffrailClient.await(visit.admin().describeQueue(queue));
+            return true;
+        } catch (TaffrailException e) {
+            if (Reading.isOutage(e)) {
+                throw e;
+            }
+            return false; // the creation explains a wrong name or a missing permission
+        }
     }
 
     static void redrive(Visit visit) throws IOException {

@@ -85,7 +85,8 @@ final class RecordStreams {
                                 ? () -> tail(visit, query, events)
                                 : () -> new Search(visit, query, events).run());
             } catch (Refusal | TaffrailException | IllegalArgumentException e) {
-                events.send("failure", Failures.explain(e).getMessage());
+                Refusal refusal = Failures.explain(e);
+                events.send(refusal.status() == 403 ? "denied" : "failure", refusal.getMessage());
             } catch (IllegalStateException e) {
                 events.send("failure", "The session has ended. Load the page again.");
             }

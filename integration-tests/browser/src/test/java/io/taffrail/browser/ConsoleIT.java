@@ -20,6 +20,7 @@ import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
+import io.taffrail.console.pages.QueueForm;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.load.NodeChannel;
@@ -50,6 +51,22 @@ import org.junit.jupiter.api.io.TempDir;
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=alert(1)>\"'</pre><b>bold";
     private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    /** Script that counts the lines of eight figures, as a tiered topic has, if one is long. */
+    private static final String LINES_OF_LARGE_FIGURES =
+            """
+            () => {
+              const stats = document.querySelector(".stats");
+              while (stats.children.length < 8) stats.append(stats.firstElementChild.cloneNode(true));
+              stats.querySelector("dd").textContent = "up to 1,000,000,000";
+              const lines = [...stats.querySelectorAll("dd")].flatMap((figure) => {
+                const text = document.createRange();
+                text.selectNodeContents(figure);
+                return [...text.getClientRects()].map((line) => line.top);
+              });
+              return new Set(lines).size;
+            }
+            """;
 
     @TempDir private static Path folder;
     private static Chromium chromium;
@@ -274,13 +291,19 @@ class ConsoleIT {
         fill("copy", 1, 0);
         send(ProducerRecord.of("markup", new byte[] {0, 1, -1}));
         send(ProducerRecord.of("markup", "{\"a\":[1]}"));
-        page.navigate("/topic?topic=markup");
+        page.navigate("/topics");
+        click(AriaRole.LINK, "markup");
+        expect(rows()).hasCount(2);
         click(AriaRole.BUTTON, "Send a record");
         inDialog("[name=key]").fill(MARKUP);
         inDialog("[name=value]").fill(MARKUP);
         inDialog("[name=headers]").fill("<b>name=" + MARKUP);
         click(AriaRole.BUTTON, "Send");
-        click(AriaRole.LINK, "offset 2");
+        expect(inDialog(".outcome")).containsText("offset 2");
+        String sent = inDialog(".outcome a").getAttribute("href");
+        click(AriaRole.BUTTON, "Close");
+        expect(rows()).hasCount(3);
+        page.navigate(sent);
         expect(page.locator("pre")).hasText(new String[] {MARKUP, MARKUP, MARKUP});
         expect(page.locator("main img, main b")).hasCount(0);
 
@@ -306,10 +329,49 @@ class ConsoleIT {
                 .toList();
     }
 
+    /** Creates a queue in the dialog, after two mistakes. */
+    private void createChores() {
+        page.navigate("/queues");
+        click(AriaRole.BUTTON, "Create queue");
+        inDialog("[name=name]").fill("chores");
+        inDialog("[name=topic]").fill("absent");
+        inDialog("[name=timeout]").fill(MARKUP);
+        click(AriaRole.BUTTON, "Create");
+        expect(inDialog(".outcome")).containsText("Timeout of an attempt is '" + MARKUP);
+        inDialog("[name=timeout]").clear();
+        click(AriaRole.BUTTON, "Create");
+        expect(inDialog(".outcome")).containsText("absent");
+        inDialog("[name=topic]").fill("jobs");
+        inDialog("[name=order]").selectOption("key");
+        click(AriaRole.BUTTON, "Create");
+        page.waitForURL("**/queue?queue=chores");
+
+        QueueSettings stored = client.admin().describeQueue("chores").join().settings();
+        assertThat(stored.ordered()).isTrue();
+        for (QueueForm.Field field : QueueForm.FIELDS) {
+            assertThat(field.setting().parse(field.placeholder()).apply(stored))
+                    .as("the default that the field '%s' shows", field.label())
+                    .isEqualTo(stored);
+        }
+    }
+
     @Test
-    void aDeadLetterShowsItsErrorAsTextAndIsRedriven() throws Exception {
+    void aQueueIsCreatedAndItsDeadLetterShowsItsErrorAsTextAndIsRedriven() throws Exception {
         fill("jobs", 1, 1);
-        client.admin().createQueue("chores", QueueSettings.of("jobs"), StartFrom.earliest()).join();
+        createChores();
+        expect(page.locator("#figures")).containsText("no worker is connected");
+        assertThat(page.evaluate(LINES_OF_LARGE_FIGURES)).as("lines at 1280 px").isEqualTo(1);
+        page.navigate("/queues");
+        expect(page.locator("#queues .badge")).hasText("no worker");
+        assertThat(
+                        console.post(
+                                        HTTP,
+                                        console.url(),
+                                        "/queues/create",
+                                        "name=chores&topic=jobs&order=key&from=latest")
+                                .body())
+                .contains("exists already. Nothing was changed.");
+
         TaffrailClient worker = TaffrailClient.connect(cluster.bootstrap());
         worker.work(
                 "chores",
@@ -322,6 +384,7 @@ class ConsoleIT {
         click(AriaRole.LINK, "chores");
         expect(page.locator("#dead-letters")).containsText(MARKUP);
         expect(page.locator("#dead-letters")).containsText("v0;");
+        expect(page.locator("#figures .note")).hasCount(0);
         expect(page.locator("main img, main b")).hasCount(0);
 
         page.waitForLoadState();
@@ -480,6 +543,10 @@ class ConsoleIT {
             assertThat(readOnly.get(HTTP, "/topics").body())
                     .contains("Search topics")
                     .doesNotContain("Create topic");
+            assertThat(
+                            readOnly.post(HTTP, readOnly.url(), "/queues/create", "name=a&topic=b")
+                                    .body())
+                    .contains("This console is read-only");
         }
 
         assertThat(client.admin().listTopics("forged", false).join()).isEmpty();

@@ -101,6 +101,13 @@ class ConsoleSignInIT {
         page.keyboard().type("shop\n");
         expect(page.locator("dialog[open] .outcome"))
                 .containsText("token:shop lacks the permission delete topic:shop");
+        page.navigate("/queues");
+        page.click("[data-open=create]");
+        page.fill("#create [name=name]", "packing");
+        page.fill("#create [name=topic]", "shop");
+        page.click("#create .primary");
+        expect(page.locator("dialog[open] .outcome"))
+                .containsText("token:shop lacks the permission alter group:packing");
         assertThat(page.navigate("/records?topic=salaries").status()).isEqualTo(403);
         assertThat(page.navigate("/").status()).isEqualTo(403);
         assertThat(page.navigate("/groups/transactions").status()).isEqualTo(200);
@@ -116,6 +123,28 @@ class ConsoleSignInIT {
         page.context().addCookies(cookies);
         page.navigate("/topics");
         expect(page.locator("h1")).hasText("Sign in");
+        chromium.finish(page);
+    }
+
+    @Test
+    void aVisitorWhoMayNotReadIsLedToThePartitions() throws Exception {
+        node.createTopics("closed");
+        node.allow("token:auditor describe topic:closed");
+        node.client(node.administrator())
+                .newProducer()
+                .send(ProducerRecord.of("closed", "secret"))
+                .join();
+        Page page = chromium.open(console.url());
+        page.navigate("/topics");
+        signIn(page, node.token("auditor"));
+
+        page.click("a:text-is('closed')");
+
+        expect(page.locator("#denied:visible")).containsText("permission read topic:closed");
+        expect(page.locator("#denied")).containsText("up to 1 record");
+        expect(page.locator("text=Download")).isHidden();
+        page.click("text=partitions and sizes");
+        expect(page.locator("#partitions")).containsText("Partition 0");
         chromium.finish(page);
     }
 
