@@ -109,9 +109,12 @@ public final class Format {
         return PlainText.line(text);
     }
 
-    /** Returns the documentation of a setting without its Markdown. */
+    /**
+     * Returns the documentation of a setting without its Markdown. Its links start in
+     * docs/reference.
+     */
     public static String prose(String documentation) {
-        return documentation.replace("`", "");
+        return documentation.replace("`", "").replaceAll("\\[([^]]+)]\\(\\.\\./", "$1 (docs/");
     }
 
     public static String sentence(String text) {
