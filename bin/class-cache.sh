@@ -4,20 +4,22 @@
 # Class caches for bin/taffrail, which sets java, classpath and jars first. Java maps a cache instead of reading and checking classes.
 #
 # A run records the classes that it loads. A background job at the lowest priority then adds them to the cache, so no command waits
-# for that. A command is recorded until one of its runs adds next to nothing. Any failure only leaves the cache as it was.
+# for that. A command is recorded until several of its runs have added next to nothing. Any failure only leaves the cache as it was.
 #
 #   taffrail/classes/ID/       one folder for each installation, build and Java
 #     KIND.jsa                 the cache; KIND is node or commands
 #     KIND.list                the classes in it
-#     KIND.lock/               exists while a job runs
-#     COMMAND.done             this command needs no further recording
+#     KIND.lock/               exists while a job writes the cache
+#     run.PID/                 the recording of one run, until its job ends
+#     COMMAND.runs             one character for each run that added nothing
 # shellcheck disable=SC2154 # the variables of bin/taffrail
 
 readonly CACHES_KEPT=4
-readonly FEW_CLASSES=100         # not worth the seconds that it takes to write a cache
-readonly RECORDING_TENTHS=100    # how long a job waits for a command that goes on running, such as a server
+readonly FEW_CLASSES=100 # not worth the seconds that it takes to write a cache
+readonly ENOUGH_RUNS=5 # a single one may have ended early, as with a usage error
+readonly RECORDING_TENTHS=100 # how long a job waits for a command that goes on running, such as a server
 readonly ABANDONED_MINUTES=10
-readonly LEAST_MEMORY_BYTES=$((2 << 30)) # writing needs 300 MiB, which must not cost a node in a container its life
+readonly LEAST_LIMIT_BYTES=$((2 << 30)) LEAST_FREE_KIB=$((1 << 20)) # writing needs 300 MiB, which must not cost a node its life
 
 # Sets cache_folder, and creates it. Fails if the folder would belong to another user, as under sudo: a cache is code.
 find_cache_folder() {
@@ -34,26 +36,19 @@ find_cache_folder() {
   [[ -O $cache_folder ]]
 }
 
+# Looks at the machine, and at the limits of this container or systemd unit and of all above it.
 has_memory_to_spare() {
-  local file limit
-  for file in /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; do
-    [[ -r $file ]] || continue
-    read -r limit <"$file" || continue
-    [[ $limit == max ]] || ((limit >= LEAST_MEMORY_BYTES)) || return 1
+  local group file limit
+  [[ -r /proc/meminfo ]] || return 0
+  (($(awk '/^MemAvailable:/ { print $2 }' /proc/meminfo) >= LEAST_FREE_KIB)) || return 1
+  group=$(sed -n -E 's/^[0-9]+:(memory)?://p' /proc/self/cgroup | head -n 1)/
+  while [[ $group == */* ]]; do
+    group=${group%/*}
+    for file in "/sys/fs/cgroup$group/memory.max" "/sys/fs/cgroup/memory$group/memory.limit_in_bytes"; do
+      read -r limit <"$file" || continue
+      [[ $limit == max ]] || ((limit >= LEAST_LIMIT_BYTES)) || return 1
+    done
   done
-}
-
-# Takes the lock $1, unless a job has it. Removes the lock of a job that was killed, or lost with its machine.
-lock_cache() {
-  local owner=
-  if [[ -d $1 ]]; then
-    read -r owner <"$1/pid" || true
-    if [[ -z $owner ]] || kill -0 "$owner"; then
-      [[ -n $(find "$1" -prune -mmin "+$ABANDONED_MINUTES") ]] || return 1
-    fi
-    rm -rf "$1"
-  fi
-  mkdir "$1"
 }
 
 remove_old_caches() {
@@ -64,29 +59,33 @@ remove_old_caches() {
   done
 }
 
-# Adds the classes that the process $3 records to the cache of the kind $1. $2 is its command.
+# Writes the cache $1 with the classes of $work/list. Fails if that is impossible, as on a Java without class sharing.
+write_cache() {
+  has_memory_to_spare || return 1
+  env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
+    "$java" -Xshare:dump -XX:SharedClassListFile="$work/list" -XX:SharedArchiveFile="$work/jsa" -cp "$classpath" >"$1.log" 2>&1 || return 1
+  sync "$work/jsa" || sync # or a power failure could leave a cache with holes
+  mv -f "$work/jsa" "$1.jsa" # running programs keep the old file
+  mv -f "$work/list" "$1.list"
+  remove_old_caches
+}
+
+# Adds the classes that this script's process records in $work to the cache of the kind $1. $2 is the file that counts its runs.
 extend_cache() {
-  local cache=$cache_folder/$1 mark=$cache_folder/$2.done tenths=0 self
-  work=$cache.lock # not local, because the trap runs after this function
-  trap 'rm -rf "$work"' EXIT
-  self=$(exec sh -c 'echo $PPID') # Bash 3 has no BASHPID
-  echo "$self" >"$work/pid"
-  while kill -0 "$3" && ((tenths++ < RECORDING_TENTHS)); do sleep 0.1; done
-  [[ -s $work/loaded ]] || return 0
-  renice -n 19 -p "$self" || true
-  [[ -f $cache.jsa ]] || : >"$cache.list"
+  local cache=$cache_folder/$1 tenths=0
+  renice -n 19 -p "$(exec sh -c 'echo $PPID')" # Bash 3 has no BASHPID
+  while kill -0 $$ && ((tenths++ < RECORDING_TENTHS)); do sleep 0.1; done
+  # These belonged to jobs that were killed.
+  find "$cache_folder" -maxdepth 1 \( -name 'run.*' -o -name '*.lock' \) -mmin "+$ABANDONED_MINUTES" -exec rm -rf {} +
+  [[ -s $work/loaded ]] && mkdir "$cache.lock" || return 0
+  held=$cache.lock
+  [[ -f $cache.jsa && -f $cache.list ]] || : >"$cache.list"
   # The last line may be incomplete. Ids differ between runs, and only classes of other loaders, which have a source, need them.
   sed -e '$d' -e '/ source: /d' -e 's/ id: [0-9]*$//' "$work/loaded" | cat "$cache.list" - | awk '!seen[$0]++' >"$work/list"
-  if (($(wc -l <"$work/list") < $(wc -l <"$cache.list") + FEW_CLASSES)); then
-    touch "$mark"
-  elif env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
-    "$java" -Xshare:dump -XX:SharedClassListFile="$work/list" -XX:SharedArchiveFile="$work/jsa" -cp "$classpath" >"$cache.log" 2>&1; then
-    sync "$work/jsa" # or a power failure could leave a cache with holes
-    mv -f "$work/jsa" "$cache.jsa" # running programs keep the old file
-    mv -f "$work/list" "$cache.list"
-    remove_old_caches
-  else
-    touch "$mark" # another attempt would fail too, as on a Java without class sharing
+  if (($(wc -l <"$work/list") >= $(wc -l <"$cache.list") + FEW_CLASSES)); then
+    write_cache "$cache" || printf '%*s' $ENOUGH_RUNS '' >>"$2"
+  elif [[ $1 != node ]] || ((tenths > RECORDING_TENTHS)); then # a node that cannot start may be tried any number of times
+    printf . >>"$2"
   fi
 }
 
@@ -96,22 +95,32 @@ detach() {
   exec </dev/null >/dev/null 2>&1
   for file in /dev/fd/*; do
     file=${file##*/}
-    ((file < 3)) || eval "exec $file>&-"
+    [[ ! $file =~ ^[0-9]+$ ]] || ((file < 3)) || eval "exec $file>&-"
   done
-  cd /
+  cd / || exit
+}
+
+run_job() {
+  set +e
+  held=
+  trap 'rm -rf ${held:+"$held"} "$work"' EXIT
+  detach
+  extend_cache "$@"
 }
 
 # Adds the options that read the cache of the kind $1, and starts to record the command $2 if that is still needed.
 use_class_cache() {
-  local cache_folder
+  local cache_folder runs=
   find_cache_folder 2>/dev/null || return 0
   if [[ -f $cache_folder/$1.jsa ]]; then
     # Java ignores a cache that does not fit, and would say so among the output.
     options+=("-XX:SharedArchiveFile=$cache_folder/$1.jsa" "-Xlog:cds*=off")
     [[ $1 != node ]] || options+=(-XX:+VerifySharedSpaces) # a node must start also after damage to this file
   fi
-  [[ $2 =~ ^[a-z-]{1,20}$ && ! -e $cache_folder/$2.done ]] && has_memory_to_spare || return 0
-  lock_cache "$cache_folder/$1.lock" 2>/dev/null || return 0
-  options+=("-XX:DumpLoadedClassList=$cache_folder/$1.lock/loaded")
-  ( (detach && extend_cache "$1" "$2" $$) &) # not a child of Java, which would never collect it
+  [[ $2 =~ ^[a-z-]{1,20}$ ]] || return 0
+  IFS= read -r runs 2>/dev/null <"$cache_folder/$2.runs" || true
+  work=$cache_folder/run.$$ # not local, because the job's trap needs it
+  ((${#runs} < ENOUGH_RUNS)) && mkdir "$work" 2>/dev/null || return 0
+  options+=("-XX:DumpLoadedClassList=$work/loaded" -XX:+DisplayVMOutputToStderr) # Java warns if it cannot write that
+  (run_job "$1" "$cache_folder/$2.runs" &) # not a child of Java, which would never collect it
 }

@@ -8,7 +8,7 @@ find_command() {
   command='' skip=''
   for word in "$@"; do
     case $skip$word in
-      --bootstrap | --profile | --tls-ca | --tls-cert | --tls-key | --token-file) skip=yes ;;
+      -b | --bootstrap | --profile | --tls-ca | --tls-cert | --tls-key | --token-file) skip=yes ;;
       yes*) skip= ;;
       -*) ;;
       *)

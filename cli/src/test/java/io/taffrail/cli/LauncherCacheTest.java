@@ -43,7 +43,7 @@ class LauncherCacheTest {
             export HERE=$PWD JAVA_HOME=$PWD/jdk HOME=$PWD/home
             unset XDG_CACHE_HOME TAFFRAIL_JAVA_OPTS
             classes=home/.cache/taffrail/classes
-            settle() { while ls -d $classes/*/*.lock &>/dev/null; do sleep 0.05; done; }
+            settle() { while ls -d $classes/*/run.* &>/dev/null; do sleep 0.05; done; }
             run() { package/bin/taffrail "$@"; settle; }
             dumps() { echo -n "dumps=$(grep -c '' dumps)"; }
             """;
@@ -52,8 +52,19 @@ class LauncherCacheTest {
 
     @Test
     void secondCallGetsTheClassesOfTheFirstAndRecordingThenEnds() throws Exception {
-        assertThat(shell("run topic a; run topic a; run topic b; run topic a; dumps"))
-                .isEqualTo("0 200 200 200 dumps=1");
+        assertThat(shell("for x in a a a a a a b a; do run topic $x; done; dumps"))
+                .isEqualTo("0 200 200 200 200 200 200 200 dumps=1");
+    }
+
+    @Test
+    void aNodeIsStillRecordedAfterStartsThatFailed() throws Exception {
+        assertThat(shell("for x in a a a a a a a b b; do run server $x; done"))
+                .endsWith(" 200 400 ");
+    }
+
+    @Test
+    void anOptionBeforeTheCommandIsNotTakenForIt() throws Exception {
+        assertThat(shell("run -b host:9650 topic; run topic")).isEqualTo("0 200 ");
     }
 
     @Test
@@ -68,6 +79,7 @@ class LauncherCacheTest {
                 """
                 touch hold
                 echo -n "$(package/bin/taffrail topic 7>&1)$(package/bin/taffrail group)"
+                while (($(ls -d $classes/*/run.* | wc -l) > 1)); do sleep 0.05; done
                 rm hold; settle; dumps
                 """;
 
@@ -101,7 +113,7 @@ class LauncherCacheTest {
         String calls =
                 """
                 run topic; lock=$(echo $classes/*)/commands.lock
-                mkdir $lock; sh -c 'echo $$' >$lock/pid
+                mkdir $lock; touch -t 202001010000 $lock
                 run group; run group
                 """;
 
@@ -115,6 +127,7 @@ class LauncherCacheTest {
                 "touch home/.cache; export XDG_CACHE_HOME=$HOME/.cache/x",
                 "export XDG_CACHE_HOME=relative",
                 "export TAFFRAIL_JAVA_OPTS=-Xshare:auto",
+                "export JDK_JAVA_OPTIONS=-XX:AOTCache=own",
                 "set -- --help"
             })
     void commandRunsQuietlyWithoutACache(String condition) throws Exception {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.manual.Links;
 import io.taffrail.testsupport.Prerequisites;
 import io.taffrail.workload.Deadline;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -171,7 +170,8 @@ class PackageIT {
                 Duration.ofMinutes(3),
                 () ->
                         Stream.of(caches.resolve("taffrail/classes").toFile().listFiles())
-                                .noneMatch(cache -> new File(cache, "commands.lock").exists()));
+                                .flatMap(cache -> Stream.of(cache.list()))
+                                .noneMatch(name -> name.startsWith("run.")));
     }
 
     @Test
