@@ -7,6 +7,8 @@ import java.util.Map;
 import java.util.Set;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
 
 /**
  * Rule for a value that looks like a short option, as in {@code --key -bX3} or {@code --message
@@ -42,6 +44,30 @@ final class DashedValues {
             }
         }
         return found;
+    }
+
+    /**
+     * Refuses {@code -key=abc}, which picocli would take for {@code -k} with the value {@code
+     * ey=abc}.
+     */
+    static void refuseLongOptionWithOneDash(ParseResult parsed) {
+        List<CommandLine> commands = parsed.asCommandLineList();
+        CommandLine command = commands.get(commands.size() - 1);
+        Map<String, OptionSpec> options = command.getCommandSpec().optionsMap();
+        Iterator<String> words = parsed.originalArgs().iterator();
+        while (words.hasNext()) {
+            String word = words.next();
+            String longName = "-" + word.split("=", 2)[0];
+            if (word.equals("--")) {
+                return;
+            } else if (options.containsKey(word)) {
+                if (options.get(word).arity().min() > 0 && words.hasNext()) {
+                    words.next();
+                }
+            } else if (word.startsWith("-") && options.containsKey(longName)) {
+                throw new ParameterException(command, "Write " + longName + " with two dashes");
+            }
+        }
     }
 
     private static boolean looksLikeShortOption(String word) {

@@ -91,6 +91,7 @@ public final class Main {
         if (helped != null) {
             return helped;
         }
+        DashedValues.refuseLongOptionWithOneDash(parsed);
         GivenOptions given = new GivenOptions(parsed);
         if (given.isEmptyList("--partition")) { // the command would change all partitions
             throw given.wrong("--partition names no partition");

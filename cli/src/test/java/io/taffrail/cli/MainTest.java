@@ -168,6 +168,8 @@ class MainTest {
                 Arguments.of(
                         List.of("produce", "t", "--key", "k", "--key-separator", ":"),
                         "cannot be used together"),
+                Arguments.of(List.of("produce", "t", "-key=abc"), "--key with two dashes"),
+                Arguments.of(List.of("consume", "t", "-group", "g"), "--group with two dashes"),
                 Arguments.of(List.of("produce", "t", "--header", "=v"), "NAME=VALUE"),
                 Arguments.of(List.of("produce", "t", "--partition", "-1"), "--partition"),
                 Arguments.of(List.of("produce", "t", "--acks", "some"), "some"),

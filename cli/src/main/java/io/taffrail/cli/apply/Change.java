@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
-import io.taffrail.cli.queue.QueueSetting;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.console.values.QueueSetting;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.Quota;

@@ -9,6 +9,7 @@ import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.control.QueueCalls;
 import io.taffrail.client.control.Reply;
+import io.taffrail.console.values.QueueSetting;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;

@@ -2,6 +2,7 @@
 package io.taffrail.cli.queue;
 
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.console.values.QueueSetting;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.UnaryOperator;

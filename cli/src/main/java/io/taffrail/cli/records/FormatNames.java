@@ -22,7 +22,7 @@ final class FormatNames implements Iterable<String> {
             case "json" -> new JsonFormat(parts, textHeaders);
             case "base64" -> RecordTemplate.parse("{value:base64}", parts);
             default -> {
-                if (text.matches("beginning|start|earliest|end|latest|-?[0-9]+|s?@.*")) {
+                if (text.matches("beginning|start|earliest|end|latest|-?[0-9]+|s?@[^{]*")) {
                     // In kcat and rpk, -o is the offset.
                     throw new IllegalArgumentException(
                             "'%s' is not a format. To choose where to start, use --from or --tail"

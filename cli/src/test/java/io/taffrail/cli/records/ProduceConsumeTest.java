@@ -184,6 +184,7 @@ class ProduceConsumeTest {
 
         assertThat(consume("one", "--format", "-n {key} {value}"))
                 .isEqualTo("-n -bX3 -pretty\n-n -bX3 -k\n");
+        assertThat(consume("one", "--format", "@{offset}")).isEqualTo("@0\n@1\n");
     }
 
     @Test
