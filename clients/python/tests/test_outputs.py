@@ -72,6 +72,18 @@ class OutputsTest(OutputsCase):
     def flush_fails(self):
         self.assertRaises(taffrail.TaffrailError, self.client.flush)
 
+    def test_an_outage_does_not_hold_up_a_stopped_loop(self):
+        is_over = threading.Event()
+        self.addCleanup(is_over.set)
+        self.enterContext(mock.patch("taffrail._subscription._LEAVE_SECONDS", 0.1))
+        self.enterContext(mock.patch("taffrail._outputs.Outputs.wait", lambda _: is_over.wait()))
+        loop = threading.Thread(
+            target=self.forward, args=(lambda _: self.client.send(self.out, "x", key="k"),)
+        )
+        loop.start()
+        loop.join(60)
+        self.assertFalse(loop.is_alive())
+
     def test_the_recipe_of_the_manual(self):
         page = (Path(__file__).parents[3] / "docs/reference/clients.md").read_text()
         code = page.split("## Read, change and write")[1].split("```")[1].removeprefix("python")

@@ -67,7 +67,7 @@ class Dispatcher:
         yield from self.drain()
         if self._failure is not None:
             raise self._failure
-        yield from self._subscription.require_outputs()
+        yield from self._subscription.require_last_outputs()
 
     def _look(self, now: float) -> bool | None:
         self._exchange(now)

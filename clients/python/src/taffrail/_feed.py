@@ -187,7 +187,7 @@ class Feed:
     def _next(self, look: Callable[[float], T | None]) -> Work[T | None]:
         """Works as `wait_for`, but the loop ends only when its outputs are stored."""
         if (found := (yield from self.wait_for(look))) is None:
-            yield from self.subscription.require_outputs()
+            yield from self.subscription.require_last_outputs()
         return found
 
     @contextlib.contextmanager

@@ -20,7 +20,7 @@ from taffrail._outputs import Outputs, after_outputs, finishes_input
 from taffrail._partition import Partition, Span, TopicPartition
 from taffrail._rack import Rack
 from taffrail._received import ACCEPTED, decode
-from taffrail._waiting import Process, Signal, Steps, in_thread, result_of, start_thread
+from taffrail._waiting import Process, Signal, Steps, in_thread, result_of, start_thread, within
 from taffrail.v1 import group_service_pb2 as api
 from taffrail.v1 import log_service_pb2 as log
 from taffrail.v1.group_service_pb2_grpc import GroupServiceStub
@@ -142,6 +142,10 @@ class Subscription:
         if loss:
             self._on_loss(loss)
             self.raise_failure()
+
+    def require_last_outputs(self) -> Steps[None]:
+        """Gives up in an outage, so that a shutdown is not held up. Closing then reports them."""
+        return within(time.monotonic() + _LEAVE_SECONDS, self.require_outputs())
 
     def confirm(self, wanted: Commits) -> Steps[bool]:
         """Waits for commits. Returns False if a partition was lost before its commit was stored."""
