@@ -66,6 +66,8 @@ install_tools() {
     tier) install_conda_package weed "seaweedfs=$(sed -n 's|.*<seaweedfs.version>\([^<]*\)<.*|\1|p' pom.xml)" ;;
     clients)
       install_languages
+      install_package curl curl
+      install_package grpc_tools_ruby_protoc ruby-grpc-tools
       unpack_package nginx nginx
       install_package git git
       ;;
