@@ -25,7 +25,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Stream;
 
-/** Generated part of {@code docs/reference/api.md}: conventions, errors, services, messages and enums. */
+/**
+ * Generated part of {@code docs/reference/api.md}: conventions, errors, services, messages and
+ * enums.
+ */
 final class ApiPage {
     static final List<FileDescriptor> FILES =
             List.of(
@@ -201,7 +204,8 @@ final class ApiPage {
     }
 
     private void paragraph(String text) {
-        page.append('\n').append(text).append('\n');
+        // MkDocs, unlike GitHub, needs a blank line before a list.
+        page.append('\n').append(text.replace(":\n  1. ", ":\n\n  1. ")).append('\n');
     }
 
     private void table(String... columns) {

@@ -46,6 +46,17 @@ final class ApiPageTest {
     }
 
     @Test
+    void contentsListEveryService() throws IOException {
+        String page = Files.readString(PAGE);
+        String contents = page.substring(0, page.indexOf("\n## "));
+
+        assertThat(ApiPage.FILES)
+                .flatMap(FileDescriptor::getServices)
+                .allSatisfy(
+                        service -> assertThat(contents).contains("| [" + service.getName() + "]("));
+    }
+
+    @Test
     void hasOneRowForEachReason() throws IOException {
         String text = ApiPage.text();
         for (LogError error : LogError.values()) {
