@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
@@ -25,8 +26,10 @@ public final class Links {
             Pattern.compile("(.*/)?(target|node_modules|\\.(?!ci$)[^/]+)|data");
 
     private static final Pattern URL = Pattern.compile("[a-z]+:.*");
+
+    /** Path of a page without a leading {@code ../} or variable, and its anchor. */
     private static final Pattern NAMED_PAGE =
-            Pattern.compile("\\bdocs/([\\w-]+/)*[\\w-]+\\.md(#[\\w-]+)?");
+            Pattern.compile("(?<![\\w$-])((?:[\\w-]++/)*+[\\w-]++\\.md)\\b(#[\\w-]+)?");
 
     private final Path root;
     private final Map<Path, Set<String>> anchors = new HashMap<>();
@@ -73,17 +76,37 @@ public final class Links {
         return broken;
     }
 
-    /** Returns a message for each {@code docs/PAGE.md} in the text of the files that is missing. */
+    /**
+     * Returns a message for each page or heading that the text of the files names, and that is
+     * missing. A name may leave out folders: {@code operate/alerts.md} fits every path that ends
+     * so.
+     */
     List<String> missingPages(List<String> files) throws IOException {
+        List<String> pages = files().stream().filter(file -> file.endsWith(".md")).toList();
         List<String> missing = new ArrayList<>();
         for (String file : files) {
-            Matcher name = NAMED_PAGE.matcher(Files.readString(root.resolve(file), ISO_8859_1));
+            String text = Files.readString(root.resolve(file), ISO_8859_1);
+            Matcher name = NAMED_PAGE.matcher(text.contains(".md") ? text : "");
             while (name.find()) {
-                problem(root.resolve("README.md"), name.group())
+                String anchor = Objects.requireNonNullElse(name.group(2), "");
+                problemAmong(pages, name.group(1), anchor)
                         .ifPresent(why -> missing.add(file + ": " + name.group() + " " + why));
             }
         }
         return missing;
+    }
+
+    private Optional<String> problemAmong(List<String> pages, String name, String anchor)
+            throws IOException {
+        // A message may put the folder of the installation first.
+        String end = "/" + name.replaceFirst(".*/docs/", "docs/");
+        Optional<String> why = Optional.of("does not exist");
+        for (String page : pages) {
+            if (why.isPresent() && ("/" + page).endsWith(end)) {
+                why = problem(root.resolve(page), anchor);
+            }
+        }
+        return why;
     }
 
     private Optional<String> problem(Path from, String link) throws IOException {

@@ -7,12 +7,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LinksTest {
     /** Its links start at the root of the package, where {@code PackageIT} checks them. */
     private static final String README_OF_PACKAGE = "dist/src/main/package/README.md";
+
+    /**
+     * Names in the code that are not our pages: the specification of LZ4, and a benchmark's output.
+     */
+    private static final Pattern NO_PAGE = Pattern.compile(": (lz4_\\w+_format|results)\\.md ");
 
     private final Links tree = new Links(Path.of("../.."));
 
@@ -21,7 +27,8 @@ class LinksTest {
         List<String> files =
                 tree.files().stream().filter(file -> !file.equals(README_OF_PACKAGE)).toList();
 
-        assertThat(files).contains("README.md", "docs/reference/api.md", "docs/internals/protocol.md");
+        assertThat(files)
+                .contains("README.md", "docs/reference/api.md", "docs/internals/protocol.md");
         assertThat(tree.brokenLinks(files)).isEmpty();
     }
 
@@ -30,17 +37,28 @@ class LinksTest {
         List<String> files =
                 tree.files().stream().filter(file -> !file.contains("/src/test/")).toList();
 
-        assertThat(files).contains("bin/taffrail", "deploy/helm/taffrail/files/alerts.yml");
-        assertThat(tree.missingPages(files)).isEmpty();
+        assertThat(files)
+                .contains(
+                        "bin/taffrail",
+                        "broker-node/src/main/java/io/taffrail/broker/config/ConfigTable.java",
+                        "clients/node/src/lenient.ts",
+                        "console/src/main/jte/queues.jte",
+                        "deploy/helm/taffrail/files/alerts.yml",
+                        "deploy/helm/taffrail/values.yaml",
+                        README_OF_PACKAGE);
+        assertThat(tree.missingPages(files)).filteredOn(NO_PAGE.asPredicate().negate()).isEmpty();
     }
 
     @Test
-    void readmeLinksToEveryPage() throws IOException {
-        assertThat(Page.read(Path.of("../../README.md")).links())
-                .containsAll(
-                        tree.files().stream()
-                                .filter(file -> file.matches("docs/.*\\.md"))
-                                .toList());
+    void indexLinksToEveryPage() throws IOException {
+        Path docs = Path.of("../../docs");
+        List<String> pages =
+                new Links(docs)
+                        .files().stream()
+                                .filter(file -> file.endsWith(".md") && !file.equals("README.md"))
+                                .toList();
+
+        assertThat(Page.read(docs.resolve("README.md")).links()).containsAll(pages);
     }
 
     @Test
@@ -74,10 +92,29 @@ class LinksTest {
                         "docs/a.md: #comment names no heading",
                         "docs/a.md: ../../outside.md does not exist",
                         "docs/a.md: old.md does not exist");
-        assertThat(links.missingPages(links.files()))
+        assertThat(links.missingPages(List.of("run")))
                 .containsExactly(
                         "run: docs/a.md#once names no heading",
                         "run: docs/in/c.md does not exist",
                         "run: docs/b.md does not exist");
+    }
+
+    @Test
+    void findsMissingPagesThatAreNamedWithoutTheirFolders(@TempDir Path root) throws IOException {
+        Files.writeString(Files.createDirectories(root.resolve("docs/x")).resolve("a.md"), "# One");
+        Files.writeString(Files.createDirectories(root.resolve("docs/y")).resolve("a.md"), "# Two");
+        Files.writeString(
+                root.resolve("run"),
+                """
+                a.md#one a.md#two [a](../x/a.md#one) $home/docs/x/a.md /opt/it/docs/y/a.md a.md5
+                x/a.md#two [b](../x/b.md) c.md docs/a.md
+                """);
+
+        assertThat(new Links(root).missingPages(List.of("run")))
+                .containsExactly(
+                        "run: x/a.md#two names no heading",
+                        "run: x/b.md does not exist",
+                        "run: c.md does not exist",
+                        "run: docs/a.md does not exist");
     }
 }
