@@ -97,6 +97,8 @@ class CiScriptsTest {
                         ".ci/soak",
                         "bin/class-cache.sh",
                         "dist/release",
+                        "dist/site/build",
+                        "dist/site/install",
                         "dist/version")
                 .in(Path.of("../.."))
                 .run()
@@ -202,6 +204,9 @@ class CiScriptsTest {
     @ParameterizedTest
     @CsvSource({
         "docs/internals/format.md, ''",
+        "docs/start/tutorial.md, clients",
+        "docs/install/proxies.md, clients tools",
+        "docs/reference/security.md, processes clients tools",
         "clients/python/src/taffrail/a.py, clients",
         "deploy/helm/a b.yaml, tools",
         "log-store/src/main/java/A.java, processes upgrade faults seeds",
