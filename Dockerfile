@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# docker build -t taffrail .      See docs/install/one-machine.md#container-image.
+# docker build -t taffrail .      See docs/reference/package.md#container-image.
 ARG BUILDER=maven:3-eclipse-temurin-25
 ARG BASE=scratch
 

@@ -86,6 +86,7 @@ install_tools() {
       install_package pg_ctlcluster postgresql
       install_package curl curl
       install_package jq jq
+      install_package xxd xxd
       install_package kcat kcat
       install_conda_package helm kubernetes-helm
       install_package openssl openssl

@@ -12,7 +12,7 @@
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
 {{- $size := (first .spec.volumeClaimTemplates).spec.resources.requests.storage }}
 {{- if ne (include "taffrail.mebibytes" $size) (include "taffrail.mebibytes" $.Values.storage.size) }}
-{{- fail (printf "storage.size is %s, but the StatefulSet has %s and cannot change: follow docs/install/kubernetes.md#larger-volumes" $.Values.storage.size $size) }}
+{{- fail (printf "storage.size is %s, but the StatefulSet has %s and cannot change: follow docs/reference/helm-chart.md#larger-volumes" $.Values.storage.size $size) }}
 {{- end }}
 {{- end }}
 apiVersion: apps/v1

@@ -21,7 +21,7 @@ case $tls in
   *) echo "{{ include "taffrail.tlsRefusal" (list . "$tls") }}"; exit 1 ;;
 esac
 [ "$size" = {{ include "taffrail.mebibytes" .Values.storage.size }} ] ||
-  { echo "storage.size is {{ .Values.storage.size }}, but the StatefulSet has ${size}Mi and cannot change: follow docs/install/kubernetes.md#larger-volumes"; exit 1; }
+  { echo "storage.size is {{ .Values.storage.size }}, but the StatefulSet has ${size}Mi and cannot change: follow docs/reference/helm-chart.md#larger-volumes"; exit 1; }
 [ "$pods" = {{ $checksum }} ] || restart=--restart
 {{- else }}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace (include "taffrail.name" .) }}

@@ -24,7 +24,7 @@ final class ConfigurationPage {
             be relative to that file; the working directory is tried first. Write full paths for `data.dir`, `audit.file` and `tier.store`.
 
             In all of these, `~/` at the start of a path means the home folder. Sizes, rates and durations take the
-            [units of the command line](../clients/command-line.md#units), such as `512MiB` or `7d`.
+            [units of the command line](command-rules.md#units), such as `512MiB` or `7d`.
 
             If the configuration has errors, the node reports all of them at once, each with its source and the allowed values, and does not
             start. Errors are unknown keys, invalid values (even if another source overrides them), and values that contradict each other.
