@@ -110,11 +110,13 @@ run_job() {
 
 # Adds the options that read the cache of the kind $1, and starts to record the command $2 if that is still needed.
 use_class_cache() {
-  local cache_folder runs=
+  local cache_folder cache runs=
   find_cache_folder 2>/dev/null || return 0
-  if [[ -f $cache_folder/$1.jsa ]]; then
+  cache=$cache_folder/$1.jsa
+  [[ -f $cache ]] || cache=$cache_folder/node.jsa # it has most classes of a command too
+  if [[ -f $cache ]]; then
     # Java ignores a cache that does not fit, and would say so among the output.
-    options+=("-XX:SharedArchiveFile=$cache_folder/$1.jsa" "-Xlog:cds*=off")
+    options+=("-XX:SharedArchiveFile=$cache" "-Xlog:cds*=off")
     [[ $1 != node ]] || options+=(-XX:+VerifySharedSpaces) # a node must start also after damage to this file
   fi
   [[ $2 =~ ^[a-z-]{1,20}$ ]] || return 0

@@ -84,5 +84,5 @@ add_brief_options() {
   add_options -XX:TieredStopAtLevel=1 -XX:Tier3InvocationThreshold=1000 -XX:Tier3MinInvocationThreshold=500 -XX:Tier3CompileThreshold=8000
   # Checking the bytecode of our own jars takes a third of the time. Java checks it when it writes a class cache.
   add_options -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote
-  add_options -XX:-UsePerfData
+  add_options -XX:-UsePerfData -Dsun.reflect.inflationThreshold=1000 # Java 17 would generate classes for picocli's reflection
 }

@@ -43,8 +43,7 @@ public final class Main {
     public static void main(String[] args) {
         // gRPC logs errors there, with stack traces. Commands report errors themselves.
         LogManager.getLogManager().reset();
-        // They also report outages and failed records. logback.xml reads this property.
-        System.setProperty("io.taffrail.cli.healthLevel", "OFF");
+        System.setProperty(CommandLogging.HIDES_HEALTH, "true");
         int exitCode = run(Streams.ofProcess(), args);
         System.err.flush();
         System.exit(exitCode);
@@ -110,25 +109,35 @@ public final class Main {
         Map<String, Supplier<Object>> commands =
                 commands(streams, environment, new Connection(taffrail));
         CommandLine root = new CommandLine(taffrail);
-        String name = firstWordAfterOptions(root, args);
-        if (commands.containsKey(name)) {
-            return root.addSubcommand(commands.get(name).get());
+        int start = indexAfterOptions(root, args);
+        Supplier<Object> named = commands.get(wordAt(start, args));
+        if (named != null) {
+            return root.addSubcommand(described(named.get(), wordAt(start + 1, args)));
         }
-        commands.values().forEach(command -> root.addSubcommand(command.get()));
+        commands.values().forEach(command -> root.addSubcommand(described(command.get(), "")));
         return root;
     }
 
-    /** Returns the first argument after options such as {@code --bootstrap HOST}, or "". */
-    private static String firstWordAfterOptions(CommandLine root, String... args) {
-        for (int i = 0; i < args.length; ) {
+    private static Object described(Object command, String subcommand) {
+        return command instanceof CommandGroup group ? group.commandLine(subcommand) : command;
+    }
+
+    private static String wordAt(int index, String... args) {
+        return index < args.length ? args[index] : "";
+    }
+
+    /** Returns the index of the first argument after options such as {@code --bootstrap HOST}. */
+    private static int indexAfterOptions(CommandLine root, String... args) {
+        int i = 0;
+        while (i < args.length) {
             String[] nameAndValue = args[i].split("=", 2);
             OptionSpec option = root.getCommandSpec().optionsMap().get(nameAndValue[0]);
             if (option == null || option.usageHelp()) {
-                return args[i];
+                break;
             }
             i += nameAndValue.length == 2 ? 1 : 1 + option.arity().min();
         }
-        return "";
+        return i;
     }
 
     /** Returns all commands by name, in the order of the help text. */
@@ -140,24 +149,24 @@ public final class Main {
         commands.put("server", () -> new ServerCommand(streams));
         commands.put("dev-cluster", () -> new DevClusterCommand(streams, main));
         commands.put("test-node", () -> new TestNodeCommand(streams));
-        commands.put("topic", () -> TopicCommand.commandLine(streams, connection));
+        commands.put("topic", () -> TopicCommand.group(streams, connection));
         commands.put("produce", () -> new ProduceCommand(streams, connection));
         commands.put("consume", () -> new ConsumeCommand(streams, connection));
-        commands.put("group", () -> GroupCommand.commandLine(streams, connection));
-        commands.put("queue", () -> QueueCommand.commandLine(streams, connection));
-        commands.put("transaction", () -> TransactionCommand.commandLine(streams, connection));
-        commands.put("cluster", () -> ClusterCommand.commandLine(streams, connection));
-        commands.put("broker", () -> BrokerCommand.commandLine(streams, connection));
+        commands.put("group", () -> GroupCommand.group(streams, connection));
+        commands.put("queue", () -> QueueCommand.group(streams, connection));
+        commands.put("transaction", () -> TransactionCommand.group(streams, connection));
+        commands.put("cluster", () -> ClusterCommand.group(streams, connection));
+        commands.put("broker", () -> BrokerCommand.group(streams, connection));
         commands.put("acl", () -> new AclCommand(streams, connection));
         commands.put("quota", () -> new QuotaCommand(streams, connection));
         commands.put("apply", () -> new ApplyCommand(streams, connection));
         commands.put("top", () -> new TopCommand(streams, connection));
         commands.put("console", () -> new ConsoleCommand(streams, connection));
         commands.put("kafka-gateway", () -> new KafkaGatewayCommand(streams, connection));
-        commands.put("bench", () -> BenchCommand.commandLine(streams, connection));
-        commands.put("log", () -> LogCommand.commandLine(streams));
-        commands.put("tier", () -> TierCommand.commandLine(streams));
-        commands.put("recovery", () -> RecoveryCommand.commandLine(streams));
+        commands.put("bench", () -> BenchCommand.group(streams, connection));
+        commands.put("log", () -> LogCommand.group(streams));
+        commands.put("tier", () -> TierCommand.group(streams));
+        commands.put("recovery", () -> RecoveryCommand.group(streams));
         commands.put("kubernetes-label", () -> new KubernetesLabelCommand(streams, environment));
         commands.put("completion", () -> new CompletionCommand(streams, environment));
         commands.put("version", () -> new VersionCommand(streams));

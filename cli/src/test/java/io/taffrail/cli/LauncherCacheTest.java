@@ -74,6 +74,11 @@ class LauncherCacheTest {
     }
 
     @Test
+    void theFirstCommandBorrowsTheCacheOfANode() throws Exception {
+        assertThat(shell("run server; run topic")).isEqualTo("0 200 ");
+    }
+
+    @Test
     void nobodyWaitsForTheJobAndOnlyOneRuns() throws Exception {
         String calls =
                 """

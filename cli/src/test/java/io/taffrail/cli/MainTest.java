@@ -42,8 +42,10 @@ class MainTest {
     void onlyTheNamedCommandIsDescribed(String options) {
         String[] args = (options + "topic list").split(" ", -1);
 
-        assertThat(Main.commandLine(Streams.ofProcess(), Map.of(), args).getSubcommands())
-                .containsOnlyKeys("topic");
+        var commands = Main.commandLine(Streams.ofProcess(), Map.of(), args).getSubcommands();
+
+        assertThat(commands).containsOnlyKeys("topic");
+        assertThat(commands.get("topic").getSubcommands()).containsOnlyKeys("list");
     }
 
     @ParameterizedTest

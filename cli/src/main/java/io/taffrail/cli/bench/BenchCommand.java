@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail bench} and its subcommands. */
@@ -17,10 +17,11 @@ import picocli.CommandLine.Command;
 public final class BenchCommand {
     private BenchCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new BenchCommand())
-                .addSubcommand(new BenchProduceCommand(streams, connection))
-                .addSubcommand(new BenchConsumeCommand(streams, connection))
-                .addSubcommand(new BenchLatencyCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new BenchCommand(),
+                new BenchProduceCommand(streams, connection),
+                new BenchConsumeCommand(streams, connection),
+                new BenchLatencyCommand(streams, connection));
     }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.cluster;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.reassign.DecommissionCommand;
 import io.taffrail.cli.reassign.UnregisterCommand;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail broker} and its subcommands. */
@@ -13,10 +13,11 @@ import picocli.CommandLine.Command;
 public final class BrokerCommand {
     private BrokerCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new BrokerCommand())
-                .addSubcommand(new BrokerDescribeCommand(streams, connection))
-                .addSubcommand(new DecommissionCommand(streams, connection))
-                .addSubcommand(new UnregisterCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new BrokerCommand(),
+                new BrokerDescribeCommand(streams, connection),
+                new DecommissionCommand(streams, connection),
+                new UnregisterCommand(streams, connection));
     }
 }

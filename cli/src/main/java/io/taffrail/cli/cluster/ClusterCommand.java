@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.cluster;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.controller.AddControllerCommand;
@@ -10,7 +11,6 @@ import io.taffrail.cli.controller.TransferControllerCommand;
 import io.taffrail.cli.reassign.AcceptLossCommand;
 import io.taffrail.cli.reassign.ElectCommand;
 import io.taffrail.cli.reassign.ReassignCommand;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail cluster} and its subcommands. */
@@ -22,20 +22,21 @@ import picocli.CommandLine.Command;
 public final class ClusterCommand {
     private ClusterCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new ClusterCommand())
-                .addSubcommand(new DescribeCommand(streams, connection))
-                .addSubcommand(new HealthCommand(streams, connection))
-                .addSubcommand(new CheckCommand(streams, connection))
-                .addSubcommand(new QuorumCommand(streams, connection))
-                .addSubcommand(new WatchCommand(streams, connection))
-                .addSubcommand(new FinalizeCommand(streams, connection))
-                .addSubcommand(new ReassignCommand(streams, connection))
-                .addSubcommand(new ElectCommand(streams, connection))
-                .addSubcommand(new AcceptLossCommand(streams, connection))
-                .addSubcommand(new ReplaceDiskCommand(streams, connection))
-                .addSubcommand(new AddControllerCommand(streams, connection))
-                .addSubcommand(new RemoveControllerCommand(streams, connection))
-                .addSubcommand(new TransferControllerCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new ClusterCommand(),
+                new DescribeCommand(streams, connection),
+                new HealthCommand(streams, connection),
+                new CheckCommand(streams, connection),
+                new QuorumCommand(streams, connection),
+                new WatchCommand(streams, connection),
+                new FinalizeCommand(streams, connection),
+                new ReassignCommand(streams, connection),
+                new ElectCommand(streams, connection),
+                new AcceptLossCommand(streams, connection),
+                new ReplaceDiskCommand(streams, connection),
+                new AddControllerCommand(streams, connection),
+                new RemoveControllerCommand(streams, connection),
+                new TransferControllerCommand(streams, connection));
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.group;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail group} and its subcommands. */
@@ -11,11 +11,12 @@ import picocli.CommandLine.Command;
 public final class GroupCommand {
     private GroupCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new GroupCommand())
-                .addSubcommand(new ListCommand(streams, connection))
-                .addSubcommand(new DescribeCommand(streams, connection))
-                .addSubcommand(new ResetCommand(streams, connection))
-                .addSubcommand(new DeleteCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new GroupCommand(),
+                new ListCommand(streams, connection),
+                new DescribeCommand(streams, connection),
+                new ResetCommand(streams, connection),
+                new DeleteCommand(streams, connection));
     }
 }

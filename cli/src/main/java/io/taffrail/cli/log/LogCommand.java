@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.log;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail log} and its subcommands. */
@@ -17,11 +17,12 @@ import picocli.CommandLine.Command;
 public final class LogCommand {
     private LogCommand() {}
 
-    public static CommandLine commandLine(Streams streams) {
-        return new CommandLine(new LogCommand())
-                .addSubcommand(new AppendCommand(streams))
-                .addSubcommand(new CatCommand(streams))
-                .addSubcommand(new DumpCommand(streams))
-                .addSubcommand(new VerifyCommand(streams));
+    public static CommandGroup group(Streams streams) {
+        return CommandGroup.of(
+                new LogCommand(),
+                new AppendCommand(streams),
+                new CatCommand(streams),
+                new DumpCommand(streams),
+                new VerifyCommand(streams));
     }
 }

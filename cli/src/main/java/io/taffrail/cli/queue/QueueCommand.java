@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail queue} and its subcommands. */
@@ -11,14 +11,15 @@ import picocli.CommandLine.Command;
 public final class QueueCommand {
     private QueueCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new QueueCommand())
-                .addSubcommand(new CreateCommand(streams, connection))
-                .addSubcommand(new ListCommand(streams, connection))
-                .addSubcommand(new DescribeCommand(streams, connection))
-                .addSubcommand(new AlterCommand(streams, connection))
-                .addSubcommand(new RedriveCommand(streams, connection))
-                .addSubcommand(new ResetCommand(streams, connection))
-                .addSubcommand(new DeleteCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new QueueCommand(),
+                new CreateCommand(streams, connection),
+                new ListCommand(streams, connection),
+                new DescribeCommand(streams, connection),
+                new AlterCommand(streams, connection),
+                new RedriveCommand(streams, connection),
+                new ResetCommand(streams, connection),
+                new DeleteCommand(streams, connection));
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.recovery;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail recovery} and its subcommands. */
@@ -16,10 +16,11 @@ import picocli.CommandLine.Command;
 public final class RecoveryCommand {
     private RecoveryCommand() {}
 
-    public static CommandLine commandLine(Streams streams) {
-        return new CommandLine(new RecoveryCommand())
-                .addSubcommand(new InspectCommand(streams))
-                .addSubcommand(new PlanCommand(streams))
-                .addSubcommand(new ApplyCommand(streams));
+    public static CommandGroup group(Streams streams) {
+        return CommandGroup.of(
+                new RecoveryCommand(),
+                new InspectCommand(streams),
+                new PlanCommand(streams),
+                new ApplyCommand(streams));
     }
 }

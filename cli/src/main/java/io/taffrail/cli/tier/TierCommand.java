@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.tier;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail tier} and its subcommands. */
@@ -16,10 +16,11 @@ import picocli.CommandLine.Command;
 public final class TierCommand {
     private TierCommand() {}
 
-    public static CommandLine commandLine(Streams streams) {
-        return new CommandLine(new TierCommand())
-                .addSubcommand(new ListCommand(streams))
-                .addSubcommand(new VerifyCommand(streams))
-                .addSubcommand(new RemoveCommand(streams));
+    public static CommandGroup group(Streams streams) {
+        return CommandGroup.of(
+                new TierCommand(),
+                new ListCommand(streams),
+                new VerifyCommand(streams),
+                new RemoveCommand(streams));
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail topic} and its subcommands. */
@@ -11,15 +11,16 @@ import picocli.CommandLine.Command;
 public final class TopicCommand {
     private TopicCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new TopicCommand())
-                .addSubcommand(new CreateCommand(streams, connection))
-                .addSubcommand(new ListCommand(streams, connection))
-                .addSubcommand(new DescribeCommand(streams, connection))
-                .addSubcommand(new AlterCommand(streams, connection))
-                .addSubcommand(new OffsetsCommand(streams, connection))
-                .addSubcommand(new TrimCommand(streams, connection))
-                .addSubcommand(new RestoreCommand(streams, connection))
-                .addSubcommand(new DeleteCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new TopicCommand(),
+                new CreateCommand(streams, connection),
+                new ListCommand(streams, connection),
+                new DescribeCommand(streams, connection),
+                new AlterCommand(streams, connection),
+                new OffsetsCommand(streams, connection),
+                new TrimCommand(streams, connection),
+                new RestoreCommand(streams, connection),
+                new DeleteCommand(streams, connection));
     }
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.transaction;
 
+import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail transaction} and its subcommands. */
@@ -11,10 +11,11 @@ import picocli.CommandLine.Command;
 public final class TransactionCommand {
     private TransactionCommand() {}
 
-    public static CommandLine commandLine(Streams streams, Connection connection) {
-        return new CommandLine(new TransactionCommand())
-                .addSubcommand(new ListCommand(streams, connection))
-                .addSubcommand(new DescribeCommand(streams, connection))
-                .addSubcommand(new AbortCommand(streams, connection));
+    public static CommandGroup group(Streams streams, Connection connection) {
+        return CommandGroup.of(
+                new TransactionCommand(),
+                new ListCommand(streams, connection),
+                new DescribeCommand(streams, connection),
+                new AbortCommand(streams, connection));
     }
 }
