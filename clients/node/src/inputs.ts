@@ -25,14 +25,25 @@ const RESOLVED = Promise.resolve(); // cheaper than queueMicrotask
 
 /** Finder of the input to which the running code belongs, among those of one client. */
 export class Inputs {
-  /** Loops that have records, the latest last. */
+  /** Loops that have records. */
   readonly busy: LoopInput[] = [];
 
   current(): Input | undefined {
     const call = currentCall.getStore();
-    if (!call?.handles) return this.busy.at(-1)?.current();
+    if (!call?.handles) return this.busy.length > 1 ? anyOf(this.busy) : this.busy[0]?.current();
     return call.handles.of === this && call.state !== "ended" ? call.handles.input : undefined;
   }
+}
+
+/** Returns an input that ends with the first of these loops' inputs, because a send may come from any of them. */
+function anyOf(loops: LoopInput[]): Input {
+  const inputs = loops.map((loop) => loop.current());
+  return {
+    isCertain: false,
+    get state() {
+      return inputs.find(({ state }) => state !== "open")?.state ?? "open";
+    },
+  };
 }
 
 /** Input of a member whose application asks for records, or commits by hand. */
@@ -48,9 +59,7 @@ export class LoopInput {
 
   /** Makes the following sends belong to this loop. */
   resume(): void {
-    if (this.inputs.busy.at(-1) === this) return;
-    this.pause();
-    this.inputs.busy.push(this);
+    if (!this.inputs.busy.includes(this)) this.inputs.busy.push(this);
   }
 
   pause(): void {

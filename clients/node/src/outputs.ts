@@ -57,9 +57,13 @@ export class UnhandledFailures {
     private readonly patienceMs: number,
   ) {}
 
+  isUndecided(): boolean {
+    return this.#turn !== undefined || this.#handlers.size > 0;
+  }
+
   /** Resolves when it is known whether the failures so far were seen. Undefined if that is known already. */
   decided(): Promise<void> | undefined {
-    return this.#turn || this.#handlers.size > 0 ? this.#decided() : undefined;
+    return this.isUndecided() ? this.#decided() : undefined;
   }
 
   async #decided(): Promise<void> {

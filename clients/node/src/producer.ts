@@ -19,6 +19,9 @@ import type { ClientStats } from "./stats.js";
 import { Streams } from "./streams.js";
 import { onAbort, unlessAborted } from "./waiting.js";
 
+/** A limit, because in a steady stream of failures a commit would otherwise wait forever. */
+const SETTLING_ROUNDS = 4;
+
 const TURN_MS = 20; // after which a loop of sends gives way to the event loop
 const LONG_LINGER_MS = 1_000;
 const now = (): number => performance.now();
@@ -241,18 +244,23 @@ export class Producer {
     const isBusy = (): boolean => this.#outbox.buffered + this.#admission.records > 0;
     return {
       inputs: this.#inputs,
-      settled: () => (isBusy() ? this.#settled() : unhandled.decided()),
+      settled: () => (isBusy() || unhandled.isUndecided() ? this.#settled() : undefined),
       loss: () => (unhandled.latest === earlier ? undefined : unhandled.latest),
     };
   }
 
+  /** Also waits for the records that handlers of failures send instead, such as dead letters. */
   async #settled(): Promise<void> {
-    if (this.#admission.records > 0) {
-      this.hurry();
-      await this.#admission.left();
+    for (let round = 0; round < SETTLING_ROUNDS; round++) {
+      if (this.#admission.records > 0) {
+        this.hurry();
+        await this.#admission.left();
+      }
+      await Promise.allSettled(this.hurry().map((batch) => batch.stored));
+      const decided = this.#unhandled.decided();
+      if (!decided) return;
+      await decided;
     }
-    await Promise.allSettled(this.hurry().map((batch) => batch.stored));
-    await this.#unhandled.decided();
   }
 
   stats(): Omit<ClientStats, "healthy" | "lastError"> {

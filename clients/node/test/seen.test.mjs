@@ -63,6 +63,17 @@ describe("the outputs of an input", { skip: !node, concurrency: 4 }, () => {
       "a program looks at a result after its commit",
       looping("const sent = fail(); await Promise.all([consumer.commit(), Promise.allSettled([sent])])"),
     ],
+    [
+      "a second loop has records while the first looks too late",
+      `const other = client.consume(topic, { group: topic + "-other" });
+      try {
+        for await (const record of consumer) {
+          if (record.offset === 0) await other.poll({ maxRecords: 1, timeoutMs: 60_000 });
+          ${LATE}
+        }
+      } finally { await other.close().catch(ignore); }`,
+    ],
+    ["the record that a catch sends fails too", handling("fail().catch(() => void fail())")],
     ["catch throws again after I/O", looping("fail().catch(rethrow)")],
     [
       "the second catch throws another error",
