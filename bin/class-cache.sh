@@ -61,7 +61,6 @@ remove_old_caches() {
 
 # Writes the cache $1 with the classes of $work/list. Fails if that is impossible, as on a Java without class sharing.
 write_cache() {
-  has_memory_to_spare || return 1
   env -u JAVA_TOOL_OPTIONS -u JDK_JAVA_OPTIONS -u _JAVA_OPTIONS \
     "$java" -Xshare:dump -XX:SharedClassListFile="$work/list" -XX:SharedArchiveFile="$work/jsa" -cp "$classpath" >"$1.log" 2>&1 || return 1
   sync "$work/jsa" || sync # or a power failure could leave a cache with holes
@@ -83,6 +82,7 @@ extend_cache() {
   # The last line may be incomplete. Ids differ between runs, and only classes of other loaders, which have a source, need them.
   sed -e '$d' -e '/ source: /d' -e 's/ id: [0-9]*$//' "$work/loaded" | cat "$cache.list" - | awk '!seen[$0]++' >"$work/list"
   if (($(wc -l <"$work/list") >= $(wc -l <"$cache.list") + FEW_CLASSES)); then
+    has_memory_to_spare || return 0
     write_cache "$cache" || printf '%*s' $ENOUGH_RUNS '' >>"$2"
   elif [[ $1 != node ]] || ((tenths > RECORDING_TENTHS)); then # a node that cannot start may be tried any number of times
     printf . >>"$2"
@@ -113,6 +113,7 @@ use_class_cache() {
   local cache_folder cache runs=
   find_cache_folder 2>/dev/null || return 0
   cache=$cache_folder/$1.jsa
+  [[ -f $cache || ! -s $cache_folder/$1.list ]] || rm -f "$cache_folder/$1.list" "$cache_folder"/*.runs # somebody has deleted it
   [[ -f $cache ]] || cache=$cache_folder/node.jsa # it has most classes of a command too
   if [[ -f $cache ]]; then
     # Java ignores a cache that does not fit, and would say so among the output.

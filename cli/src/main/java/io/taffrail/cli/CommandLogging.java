@@ -21,7 +21,7 @@ import io.taffrail.broker.node.PlainLogMessage;
  */
 public final class CommandLogging extends ContextAwareBase implements Configurator {
     /** Property that {@link Main} sets, because commands report outages and failed records. */
-    static final String HIDES_HEALTH = "io.taffrail.cli.hidesHealth";
+    static final String HEALTH_LEVEL = "io.taffrail.cli.healthLevel";
 
     @Override
     public ExecutionStatus configure(LoggerContext loggers) {
@@ -41,10 +41,9 @@ public final class CommandLogging extends ContextAwareBase implements Configurat
         Logger root = loggers.getLogger(Logger.ROOT_LOGGER_NAME);
         root.setLevel(Level.WARN);
         root.addAppender(stderr);
-        if (Boolean.getBoolean(HIDES_HEALTH)) {
-            loggers.getLogger("io.taffrail.client.health").setLevel(Level.OFF);
-            loggers.getLogger("io.taffrail.client.health.environment").setLevel(Level.WARN);
-        }
+        loggers.getLogger("io.taffrail.client.health")
+                .setLevel(Level.toLevel(System.getProperty(HEALTH_LEVEL), Level.WARN));
+        loggers.getLogger("io.taffrail.client.health.environment").setLevel(Level.WARN);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }
 

@@ -43,7 +43,7 @@ public final class Main {
     public static void main(String[] args) {
         // gRPC logs errors there, with stack traces. Commands report errors themselves.
         LogManager.getLogManager().reset();
-        System.setProperty(CommandLogging.HIDES_HEALTH, "true");
+        System.setProperty(CommandLogging.HEALTH_LEVEL, "OFF");
         int exitCode = run(Streams.ofProcess(), args);
         System.err.flush();
         System.exit(exitCode);

@@ -21,6 +21,7 @@ class LauncherCacheTest {
     private static final String SET_UP =
             """
             mkdir -p package/lib home jdk/bin; cp -R "$0" package/bin; touch package/lib/a.jar
+            echo 'has_memory_to_spare() { [[ ! -e $HERE/tight ]]; }' >>package/bin/class-cache.sh
             echo 'JAVA_VERSION="17"' >jdk/release
             cat >jdk/bin/java <<'END'
             #!/usr/bin/env bash
@@ -111,6 +112,20 @@ class LauncherCacheTest {
     @Test
     void aJavaThatWritesNoCacheIsAskedOnce() throws Exception {
         assertThat(shell("touch broken; run topic; run topic; dumps")).isEqualTo("0 0 dumps=1");
+    }
+
+    @Test
+    void aLackOfMemoryOnlyPostponesTheCache() throws Exception {
+        assertThat(shell("touch tight; run topic; rm tight; run topic; run topic; dumps"))
+                .isEqualTo("0 0 200 dumps=1");
+    }
+
+    @Test
+    void aDeletedCacheIsMadeAgain() throws Exception {
+        String calls =
+                "for n in 1 2 3 4 5 6; do run topic; done; rm $classes/*/*.jsa; run topic; run topic";
+
+        assertThat(shell(calls)).endsWith(" 200 0 200 ");
     }
 
     @Test
