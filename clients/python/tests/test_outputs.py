@@ -75,8 +75,12 @@ class OutputsTest(OutputsCase):
     def test_an_outage_does_not_hold_up_a_stopped_loop(self):
         is_over = threading.Event()
         self.addCleanup(is_over.set)
+
+        def wait_for_the_end(_):
+            is_over.wait()
+
         self.enterContext(mock.patch("taffrail._subscription._LEAVE_SECONDS", 0.1))
-        self.enterContext(mock.patch("taffrail._outputs.Outputs.wait", lambda _: is_over.wait()))
+        self.enterContext(mock.patch("taffrail._outputs.Outputs.wait", wait_for_the_end))
         loop = threading.Thread(
             target=self.forward, args=(lambda _: self.client.send(self.out, "x", key="k"),)
         )

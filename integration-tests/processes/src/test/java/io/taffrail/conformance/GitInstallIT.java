@@ -96,8 +96,6 @@ class GitInstallIT {
         runFirstProgram(Toolchain.NODE, "js", node);
     }
 
-    /** Belongs to the soak, because Maven builds the library and its stubs from nothing. */
-    @Tag("soak")
     @Test
     void javaInstallsFromAGitUrl(NodeProcess node) throws IOException {
         Command.of("mvn", "--version").runToInstall();
@@ -154,7 +152,7 @@ class GitInstallIT {
                         .toList();
         assertThat(scripts).as("blocks '# from a git URL' in %s", guide).hasSize(1);
         return Toolchain.shell(project, scripts.get(0))
-                .with("TAFFRAIL_GIT", "file://" + repository());
+                .with("GIT_URL", "file://" + repository());
     }
 
     /** Gives the README's program a topic and a group of its own, to read its own record. */

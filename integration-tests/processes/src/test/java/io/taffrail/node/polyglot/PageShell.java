@@ -23,6 +23,7 @@ final class PageShell implements AutoCloseable {
     private static final String SETUP =
             """
             exec 9>&1 >> "$TAFFRAIL/out"
+            trap 'kill $(jobs -p) 2>/dev/null || true' EXIT
             curl() {
               until command curl --silent --noproxy '*' "$@" > "$TAFFRAIL/answer"; do
                 (($? == 7)) || return 1
