@@ -54,7 +54,7 @@ final class Advice {
                     Optional.of(
                             "List the topics with 'taffrail topic list'"
                                     + (NEED_TOPIC.contains(command)
-                                            ? ", or create this one with 'taffrail topic create'"
+                                            ? ", or create this one with 'taffrail topic create'. For a queue, name its topic"
                                             : ""));
             case TOPIC_EXISTS ->
                     Optional.of(

@@ -66,6 +66,9 @@ final class OptionHints {
     }
 
     private static Optional<String> forOtherTool(CommandSpec command, String option) {
+        if (option.matches("--to|--until") && command.optionsMap().containsKey("--until-end")) {
+            return Optional.of("There is no end time. Stop with --until-end or --max-records.");
+        }
         return Optional.ofNullable(OURS.get(option))
                 .filter(command.optionsMap()::containsKey)
                 .map(ours -> "Use " + ours + " instead of " + option + ".");

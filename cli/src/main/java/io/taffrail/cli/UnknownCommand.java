@@ -19,17 +19,21 @@ import picocli.CommandLine.ParseResult;
 record UnknownCommand(CommandLine parent, String word) {
     /** Our names for the commands of other tools. */
     private static final Map<String, String> SYNONYMS =
-            Map.of(
-                    "ls", "list",
-                    "rm", "delete",
-                    "remove", "delete",
-                    "add", "create",
-                    "info", "describe",
-                    "seek", "reset",
-                    "pub", "produce",
-                    "publish", "produce",
-                    "sub", "consume",
-                    "subscribe", "consume");
+            Map.ofEntries(
+                    Map.entry("ls", "list"),
+                    Map.entry("rm", "delete"),
+                    Map.entry("remove", "delete"),
+                    Map.entry("add", "create"),
+                    Map.entry("info", "describe"),
+                    Map.entry("lag", "describe"),
+                    Map.entry("seek", "reset"),
+                    Map.entry("purge", "reset"),
+                    Map.entry("retry", "redrive"),
+                    Map.entry("dead", "redrive"),
+                    Map.entry("pub", "produce"),
+                    Map.entry("publish", "produce"),
+                    Map.entry("sub", "consume"),
+                    Map.entry("subscribe", "consume"));
 
     /** Throws an exception for {@link Failures} if the arguments have an unknown command. */
     static void refuseIn(ParseResult parsed) {

@@ -54,6 +54,21 @@ final class DescribeCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), described);
         } else {
             QueueTables.write(described.value(), streams.out());
+            described.value().partitions().forEach(this::pointToDeadLetters);
+        }
+    }
+
+    /** The dead-letter topic also keeps the letters that a redrive has run again. */
+    private void pointToDeadLetters(QueueDescription.Partition dead) {
+        long first = dead.redriveOffset().orElse(Long.MAX_VALUE);
+        if (first < dead.endOffset().orElse(0)) {
+            streams.err()
+                    .println(
+                            "to see the current dead letters: taffrail consume %s -p %s --from %s --until-end -o json --text-headers"
+                                    .formatted(
+                                            dead.partition().topic(),
+                                            dead.partition().partition(),
+                                            first));
         }
     }
 }

@@ -56,7 +56,7 @@ final class RedriveCommand implements Callable<Integer> {
         if (letters.value().count() > 0) {
             streams.err()
                     .println(
-                            "a letter with a due time waits for it, or becomes a dead letter again if that lies beyond retention.ms of the dead topic");
+                            "delayed jobs still wait for their time, and fail again if it is further away than the dead-letter topic's retention");
         }
         return ExitCode.OK;
     }

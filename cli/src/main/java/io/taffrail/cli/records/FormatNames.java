@@ -30,7 +30,7 @@ final class FormatNames implements Iterable<String> {
                 }
                 if (text.indexOf('{') < 0) {
                     throw new IllegalArgumentException(
-                            "'%s' is not one of %s, and not a template with a field in braces"
+                            "'%s' is not one of %s, and not a template with a field in braces, such as '{key} {value}'"
                                     .formatted(text, String.join(", ", NAMES)));
                 }
                 yield RecordTemplate.parse(text, parts);

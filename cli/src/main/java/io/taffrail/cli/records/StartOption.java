@@ -20,6 +20,11 @@ public final class StartOption implements ITypeConverter<StartFrom> {
         if (text.matches("[0-9]{1,18}")) {
             return StartFrom.offset(Long.parseLong(text));
         }
+        if (text.matches("-[0-9]+")) {
+            throw new TypeConversionException(
+                    "an offset is not negative. For the last records, use --tail "
+                            + text.substring(1));
+        }
         OptionalLong time = PointInTime.read(text);
         if (time.isEmpty()) {
             throw new TypeConversionException(

@@ -251,6 +251,7 @@ class QueuesIT {
             assertThat(deadLetters(3).get(2))
                     .containsEntry("taffrail-origin-topic", name)
                     .containsEntry("taffrail-origin-offset", "1");
+            assertThat(queue("describe").err()).contains(name + ".dead -p 0 --from 2 --until-end");
             assertThat(described())
                     .returns(OptionalLong.of(1), QueueDescription::deadLetters)
                     .returns(OptionalLong.of(0), QueueDescription::unread)
