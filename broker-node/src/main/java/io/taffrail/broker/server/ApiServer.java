@@ -40,12 +40,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * gRPC server of a node. Besides the given services it has health, reflection and channelz.
  * Handlers run on the event loops and must not block.
  */
 public final class ApiServer implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final Duration PING_INTERVAL = Duration.ofSeconds(20);
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
     private static final Duration PING_TIMEOUT = MAX_SILENCE; // so SilenceLimit comes first
@@ -276,6 +279,9 @@ public final class ApiServer implements AutoCloseable {
         lifetimes.stop();
         try {
             if (!server.awaitTermination(limits.stopGrace().toMillis(), TimeUnit.MILLISECONDS)) {
+                LOG.warn(
+                        "stopping: cutting {} connections whose calls have not ended, or whose clients do not answer, after api.stop.grace.ms",
+                        connections.open());
                 server.shutdownNow();
                 server.awaitTermination(FORCED_STOP.toMillis(), TimeUnit.MILLISECONDS);
             }
