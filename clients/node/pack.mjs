@@ -7,6 +7,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 
 const SOURCES = ["README.md", "package.json", "package-lock.json", "tsconfig.json", "src"];
+/** Tools of the checks. Some of their dependencies ask for a newer Node than the library needs. */
+const NOT_FOR_BUILD = ["@opentelemetry/sdk-trace-node", "eslint", "prettier", "typescript-eslint"];
 
 /** Copies without the permissions, which would make the copy read-only too. */
 function copy(from, to) {
@@ -19,6 +21,7 @@ const work = mkdtempSync(join(tmpdir(), "taffrail-pack-"));
 const npm = (command) => execSync(`npm ${command}`, { cwd: work, stdio: ["ignore", 2, 2] });
 try {
   for (const name of SOURCES) copy(join(import.meta.dirname, name), join(work, name));
+  npm(`pkg delete ${NOT_FOR_BUILD.map((name) => `devDependencies.${name}`).join(" ")}`);
   npm("run prepare"); // with the setting ignore-scripts, `pack` alone would write an empty package
   npm("pkg delete scripts devDependencies");
   npm("pack --loglevel=warn");

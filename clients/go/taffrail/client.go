@@ -53,8 +53,8 @@ func Connect(ctx context.Context, bootstrap string, options ...Option) (*Client,
 	c.doubts.ofVariables(os.Environ(), c.hasCredentials(), s.rack != "")
 	if !s.lazy {
 		if err := c.greet(ctx, s.connectTimeout); err != nil {
-			if c.close(); err.Reason == "UNAVAILABLE" {
-				err.Message += "; check the address, and whether the cluster uses TLS"
+			if c.close(); err.Reason == "UNAVAILABLE" || err.Reason == "DEADLINE_EXCEEDED" {
+				err.Message += "; is a server running? 'taffrail server' starts one. Otherwise check the address, and whether the cluster uses TLS"
 			}
 			return nil, err
 		}

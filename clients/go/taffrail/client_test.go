@@ -74,6 +74,17 @@ func TestWrongUseFailsWithoutABroker(t *testing.T) {
 	expectError(t, client.SendAsync(ctx, "t", Record{Topic: "forwarded", Partition: 1}, nil), nil)
 }
 
+func TestConnectAsksWhetherAServerIsRunning(t *testing.T) {
+	server := grpc.NewServer(grpc.UnknownServiceHandler(func(any, grpc.ServerStream) error {
+		return statusOf("UNAVAILABLE", "UNAVAILABLE", false).Err()
+	}))
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	_, err := Connect(t.Context(), listener.Addr().String(), WithConnectTimeout(300*time.Millisecond))
+	expectMessage(t, err, "is a server running?")
+}
+
 func TestRecordsForAnUndescribedTopicAreBoundedAndTheirLossIsLogged(t *testing.T) {
 	var log bytes.Buffer
 	client := offline(t, WithBufferBytes(25_000), WithLogger(slog.New(slog.NewTextHandler(&log, nil))))

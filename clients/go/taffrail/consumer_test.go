@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"runtime"
 	"slices"
@@ -102,10 +103,30 @@ func TestCloseGivesUpOnAHandlerAtItsLimit(t *testing.T) {
 	}()
 	<-held
 	expectMessage(t, consumer.Run(t.Context(), accept), "already has a loop")
-	expectError(t, consumer.Close(soon(t)), context.DeadlineExceeded)
+	err := consumer.Close(soon(t))
+	expectError(t, err, context.DeadlineExceeded)
+	expectMessage(t, err, "DEADLINE_EXCEEDED: Close waited until the end of its context for a handler of group "+topic)
 	close(held)
 	expectError(t, <-ended, nil)
 	expectEqual(t, must(client.DescribeGroup(t.Context(), topic)).Partitions[0].Position.Position.GetOffset(), 0)
+}
+
+func TestAStopWarnsOfFinishedRecordsThatItCannotCommit(t *testing.T) {
+	var log strings.Builder
+	client, topic := withTopic(t, WithLogger(slog.New(slog.NewTextHandler(&log, nil))))
+	consumer := client.NewConsumer([]string{topic}, topic)
+	must(0, consumer.Process(t.Context(), ProcessOptions{Concurrency: 2}, func(ctx context.Context, r *Record) error {
+		switch r.Offset {
+		case 0:
+			return RetryLater(time.Hour)
+		case 2:
+			return consumer.Close(ctx)
+		}
+		return nil
+	}))
+	expectLeftAt(t, client, topic, 0)
+	must(0, client.Close(t.Context()))
+	expectEqual(t, strings.Count(log.String(), "delivered again: 2 of "+topic+"-0"), 1)
 }
 
 func TestAConcurrentHandlerCannotCommit(t *testing.T) {

@@ -82,6 +82,12 @@ func fromContext(ctx context.Context, maybeStored bool) *Error {
 	return e
 }
 
+// explained puts what has happened before a message that only names the end of a context.
+func (e *Error) explained(format string, args ...any) *Error {
+	e.Message = fmt.Sprintf(format, args...) + ": " + e.Message
+	return e
+}
+
 func fromStatus(s *status.Status) *Error {
 	e := newError(s.Code(), "", "%s", s.Message())
 	for _, detail := range s.Details() {

@@ -242,7 +242,12 @@ func (c *Consumer) awaitEnd(ctx context.Context) (err error) {
 		return c.revokeAll(ctx)
 	case isHandling:
 		c.client.logger.Warn("taffrail: a handler did not finish before the end of Close, so its records will be repeated", "group", c.group)
-		return fromContext(limited, false)
+		limit := "the end of its context"
+		if ctx.Err() == nil {
+			limit = "the release timeout of " + c.settings.releaseTimeout().String()
+		}
+		return fromContext(limited, false).explained(
+			"Close waited until %s for a handler of group %s, whose uncommitted records will be delivered again", limit, c.group)
 	}
 	return nil
 }

@@ -6,7 +6,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"maps"
 	"runtime/debug"
+	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -82,6 +86,7 @@ func (p *pool) run(ctx context.Context) (err error) {
 	defer func() {
 		p.consumer.subscription.locked(func(*inbox) { p.consumer.stopping = cmp.Or(p.consumer.stopping, ErrStop) })
 		p.consumer.subscription.until(context.Background(), func() bool { return p.running == 0 })
+		p.consumer.subscription.locked(func(in *inbox) { warnOfRepeats(in, slices.Collect(maps.Values(p.lanes))) })
 		for _, jobs := range p.idle {
 			close(jobs)
 		}
@@ -109,11 +114,13 @@ func (p *pool) run(ctx context.Context) (err error) {
 // review commits progress, and returns the loans of finished lanes. It returns the time until more is due.
 func (p *pool) review(in *inbox, now time.Time) time.Duration {
 	wait := turn
+	var ended []*lane
 	for h, l := range p.lanes {
 		if l.running == 0 && (len(l.window) == 0 || l.loan.isRecalled()) {
 			h.retrying, wait = 0, 0 // a callback may be due
 			in.settle(l.loan)
 			delete(p.lanes, h)
+			ended = append(ended, l)
 			continue
 		}
 		if done := l.loan.done.Load(); done >= defaultMaxRecords || (done > 0 && now.Sub(l.reported) >= turn) {
@@ -124,7 +131,22 @@ func (p *pool) review(in *inbox, now time.Time) time.Duration {
 			wait = min(wait, l.waiting[0].due.Sub(now))
 		}
 	}
+	warnOfRepeats(in, ended)
 	return wait
+}
+
+// warnOfRepeats reports the finished records that ended lanes cannot commit. A loss has its own warning.
+func warnOfRepeats(in *inbox, ended []*lane) {
+	var counts []string
+	for _, l := range ended {
+		if count := l.finishedAhead(); count > 0 && !l.loan.void {
+			counts = append(counts, fmt.Sprintf("%d of %s-%d", count, l.loan.holding.Topic, l.loan.holding.Partition))
+		}
+	}
+	if slices.Sort(counts); len(counts) > 0 {
+		in.warn("gives up partitions in which an earlier record is unfinished, so finished records will be delivered again: %s",
+			strings.Join(counts, ", "))
+	}
 }
 
 // begin returns a job without a task if the partition has nothing to run now.

@@ -79,7 +79,7 @@ func (p *producer) flush(ctx context.Context) error {
 		batches, _ = p.hurry()
 	}
 	if !awaitAll(ctx, parked) || !awaitAll(ctx, batches) {
-		return fromContext(ctx, true)
+		return fromContext(ctx, true).explained("the wait for buffered records has ended before all were acknowledged")
 	}
 	return p.takeFailure(ctx)
 }

@@ -95,6 +95,16 @@ func (s *scheduler) finish(t *task) (grown int) {
 	return grown
 }
 
+// finishedAhead returns the number of finished records that follow an unfinished one.
+func (s *scheduler) finishedAhead() (count int) {
+	for _, t := range s.window {
+		if t.finished {
+			count++
+		}
+	}
+	return count
+}
+
 // shift removes the first element of a queue.
 func shift[T any](queue *[]*T) *T {
 	first := (*queue)[0]

@@ -85,7 +85,9 @@ func TestAnUnfinishedRecordLimitsHowFarOthersGo(t *testing.T) {
 		s.add(&task{}, nil)
 		expectEqual(t, s.finish(s.begin(t0)), 0)
 	}
+	expectEqual(t, s.finishedAhead(), maxAhead-1)
 	expectEqual(t, s.finish(oldest), maxAhead)
+	expectEqual(t, s.finishedAhead(), 0)
 }
 
 func TestTheBackoffDoublesAndLaterSpendsNoAttempt(t *testing.T) {

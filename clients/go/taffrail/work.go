@@ -330,6 +330,7 @@ func (w *worker) awaitEnd(ctx context.Context) error {
 	case <-w.ended:
 		return nil
 	case <-ctx.Done():
-		return fromContext(ctx, false)
+		return fromContext(ctx, false).explained(
+			"Close waited until the end of its context for a worker, whose unreported tasks will be delivered again")
 	}
 }

@@ -84,11 +84,11 @@ async function greet(connection: Connection, timeoutMs: number, signal?: AbortSi
   try {
     await connection.greet(timeoutMs, signal);
   } catch (error) {
-    if (!(error instanceof TaffrailError) || error.reason !== "UNAVAILABLE") throw error;
-    throw new TaffrailError(
-      `${error.details}; check the address, and whether the cluster uses TLS`,
-      error.code,
-    );
+    if (!(error instanceof TaffrailError) || !["UNAVAILABLE", "DEADLINE_EXCEEDED"].includes(error.reason))
+      throw error;
+    const advice =
+      "is a server running? 'taffrail server' starts one. Otherwise check the address, and whether the cluster uses TLS";
+    throw new TaffrailError(`${error.details}; ${advice}`, error.code);
   }
 }
 

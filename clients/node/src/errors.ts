@@ -94,9 +94,10 @@ export function fromCall(failure: ServiceError, address: string): TaffrailError 
   const [details] = failure.metadata.get("grpc-status-details-bin");
   const isCut = /RST_STREAM/.test(failure.details);
   const advice = isCut ? "; a proxy may limit the size or the duration of calls" : "";
+  const text = failure.details.replace(/\.? Resolution note: *$/, ""); // grpc-js adds it even when it is empty
   return Buffer.isBuffer(details)
     ? fromStatus(fromBinary(StatusSchema, details))
-    : new TaffrailError(`${address}: ${failure.details}${advice}`, Code[failure.code] ?? "UNKNOWN");
+    : new TaffrailError(`${address}: ${text}${advice}`, Code[failure.code] ?? "UNKNOWN");
 }
 
 /** Returns an unexpected exception as a final failure, so that no caller waits for ever. */

@@ -68,6 +68,8 @@ class Feed implements Source {
 export class Processor {
   readonly #scheduler: Scheduler<Feed>;
   readonly #lanes = new Map<Holding, Lane<Feed>>();
+  /** Finished records of ended lanes, until the warning about them. */
+  readonly #repeats: string[] = [];
   #turnEnd = 0;
   #commitAt = 0;
   #fatal?: { error: unknown };
@@ -91,6 +93,8 @@ export class Processor {
       this.#report();
       return this.#scheduler.running === 0 || this.member.hasLeft;
     });
+    for (const lane of this.#lanes.values()) this.#noteRepeats(lane);
+    this.#warnOfRepeats();
     if (this.#fatal) throw this.#fatal.error;
   }
 
@@ -99,6 +103,7 @@ export class Processor {
     for (;;) {
       const seen = subscription.changes;
       this.#report();
+      if (!subscription.isStopped) this.#warnOfRepeats(); // a stop has one warning, at its end
       if (!(await this.member.proceed())) return;
       for (const holding of subscription.inbox.ready()) {
         if (!this.#lanes.has(holding))
@@ -118,6 +123,7 @@ export class Processor {
     if (isDue) this.#commitAt = performance.now() + TURN_MS / 2;
     for (const [holding, lane] of this.#lanes) {
       if (lane.running === 0 && (lane.source.isOver || holding.lent.length + holding.queue.length === 0)) {
+        this.#noteRepeats(lane);
         this.#scheduler.remove(lane);
         this.#lanes.delete(holding);
         inbox.takeBack(holding);
@@ -125,6 +131,21 @@ export class Processor {
         inbox.advance(holding);
       }
     }
+  }
+
+  /** Notes the finished records that an ended lane cannot commit. A loss has its own warning. */
+  #noteRepeats(lane: Lane<Feed>): void {
+    const count = lane.source.isValid ? lane.finishedAhead() : 0;
+    const { topic, partition } = lane.source.holding.granted;
+    if (count > 0) this.#repeats.push(`${count} of ${topic}-${partition}`);
+  }
+
+  #warnOfRepeats(): void {
+    if (this.#repeats.length === 0) return;
+    const counts = this.#repeats.splice(0).join(", ");
+    this.member.subscription.warn(
+      `gives up partitions in which an earlier record is unfinished, so finished records will be delivered again: ${counts}`,
+    );
   }
 
   /** Begins tasks until the turn is over. Then the loop commits, and gives way to the event loop. */

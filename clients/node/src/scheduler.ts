@@ -82,6 +82,13 @@ export class Lane<S extends Source> {
       this.source.finishOldest();
     }
   }
+
+  /** Returns the number of finished tasks that follow an unfinished one. */
+  finishedAhead(): number {
+    let count = 0;
+    for (let task = this.#oldest; task; task = task.next) count += Number(task.finished);
+    return count;
+  }
 }
 
 /** Choice of the next record for a handler. Keys keep their order, and partitions take turns. No I/O. */

@@ -20,6 +20,18 @@ const forms = {
 };
 
 describe("consumers", { skip: !node, concurrency: 4 }, () => {
+  test("a stop warns of finished records that it cannot commit", async (t) => {
+    const { topic, consume, committed, log } = await scene(t);
+    const consumer = consume();
+    const handle = ({ offset }) => {
+      if (offset === 0) throw new RetryLater("1h");
+      if (offset === 2) consumer.stop();
+    };
+    await consumer.process(handle, { concurrency: 2 });
+    assert.equal(log.filter((line) => line.endsWith(`delivered again: 2 of ${topic}-0`)).length, 1);
+    assert.equal(await committed(), 0);
+  });
+
   for (const [name, run] of Object.entries(forms)) {
     test(`close waits for the record of ${name}, which may still send`, async (t) => {
       const { client, topic, consume, committed } = await scene(t);

@@ -8,6 +8,7 @@ import { createServer } from "node:tls";
 import { inspect } from "node:util";
 import { connect, RetryLater } from "taffrail";
 import { AdminService } from "taffrail/v1/admin_service_pb";
+import { fromCall } from "../build/errors.js";
 import { Log, Outage, withStack } from "../build/log.js";
 import { relay } from "./support.mjs";
 
@@ -22,6 +23,17 @@ async function offline(t, options) {
   t.after(() => client.close());
   return { client, log, address };
 }
+
+test("connect asks whether a server is running", async (t) => {
+  const error = await connect(await relay(t, { isDown: true }), { connectTimeout: "300ms" }).catch(String);
+  assert.match(error, /is a server running\?/);
+});
+
+test("an empty resolution note is left out", () => {
+  const failure = (details) => ({ code: 14, details, metadata: { get: () => [] } });
+  assert.equal(fromCall(failure("refused. Resolution note: "), "a").details, "a: refused");
+  assert.match(fromCall(failure("refused. Resolution note: no name"), "a").details, /no name/);
+});
 
 test("wrong use is an error at once", async (t) => {
   const { client, address } = await offline(t);

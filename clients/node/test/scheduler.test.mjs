@@ -62,6 +62,8 @@ function simulate(seed) {
     else scheduler.postpone(task, task.record.due);
     const { committed, records } = task.lane.source;
     assert.equal(committed, records.find((each) => each.state !== "done")?.offset ?? 25, `seed ${seed}`);
+    const ahead = records.slice(committed).filter((each) => each.state === "done");
+    assert.equal(task.lane.finishedAhead(), ahead.length, `seed ${seed}`);
   }
 }
 

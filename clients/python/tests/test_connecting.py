@@ -67,6 +67,10 @@ class ConnectingTest(unittest.TestCase):
         self.addCleanup(client.close, 0)
         return client
 
+    def test_connect_asks_whether_a_server_is_running(self) -> None:
+        with self.assertRaisesRegex(taffrail.TaffrailError, "is a server running"):
+            taffrail.connect(self.address, connect_timeout=0.3)
+
     def test_wrong_options_are_refused_without_showing_a_secret(self) -> None:
         for options in (
             {"lingr": 1},

@@ -112,6 +112,20 @@ class ConsumerTest(ConsumerCase):
         consumer.process(handle, concurrency=3, on_failure="stop", attempts=1)
         self.assert_leaves_at(1)
 
+    def test_a_stop_warns_of_finished_records_that_it_cannot_commit(self):
+        consumer = self.consume()
+
+        def handle(record):
+            if record.offset == 0:
+                raise taffrail.RetryLater(600)
+            if record.offset == 2:
+                consumer.stop()
+
+        with self.assertLogs("taffrail") as logs:
+            consumer.process(handle, concurrency=2)
+        self.assertEqual(1, str(logs.output).count(f"delivered again: 2 of {self.topic}-0"))
+        self.assert_leaves_at(0)
+
     def test_a_signal_handler_may_close_the_client(self):
         before = signal.signal(signal.SIGUSR1, lambda *_: self.client.close())
         self.addCleanup(signal.signal, signal.SIGUSR1, before)

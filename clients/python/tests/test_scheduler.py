@@ -52,6 +52,7 @@ class SchedulerTest(unittest.TestCase):
                 scheduler.defer(running.pop(offset), resting[offset])
             committed += scheduler.take_finished()
             self.assertEqual(min(unfinished, default=added), committed)
+            self.assertEqual(added - committed - len(unfinished), scheduler.finished_ahead())
 
     def test_an_unfinished_record_limits_how_far_the_others_go(self):
         scheduler = Scheduler(2)

@@ -53,6 +53,7 @@ class Dispatcher:
         self._context = contextvars.copy_context()
         self._lanes: OrderedDict[TopicPartition, _Lane] = OrderedDict()
         self._size = 0  # bytes of their chunks
+        self._repeats: list[str] = []  # finished records of returned lanes, until the warning
         self._workers = self._running = 0
         self._exchanged = 0.0
         self._is_ending = False
@@ -179,9 +180,17 @@ class Dispatcher:
             partition.retrying = lane.scheduler.resting
             if not lane.chunks or (is_unwanted and not lane.scheduler.running):
                 del self._lanes[key]
+                if (count := lane.scheduler.finished_ahead()) and not lane.chunks[0].is_void():
+                    self._repeats.append(f"{count} of {partition}")
                 self._size -= sum(chunk.size for chunk in lane.chunks)
                 self._inbox.take_back(lane.chunks)
                 self._inbox.free([partition])
+        if self._repeats and not (self._is_ending and self._running):  # one warning for a stop
+            self._inbox.warnings.append(
+                "gives up partitions in which an earlier record is unfinished, so finished records "
+                "will be delivered again: " + ", ".join(self._repeats)
+            )
+            self._repeats.clear()
         if self._is_ending or self._subscription.stopping:
             return
         for partition in list(self._inbox.backlog.ready()):

@@ -92,3 +92,7 @@ class Scheduler:
         while self._window and self._window[0].is_done:
             self._window.popleft()
         return before - len(self._window)
+
+    def finished_ahead(self) -> int:
+        """Returns how many finished records are left after `take_finished`."""
+        return sum(job.is_done for job in self._window)

@@ -73,8 +73,12 @@ class Session:
                 yield from self.connection.greet(self._settings.connect_timeout)
         except BaseException as error:
             run(self.producer.stop())
-            if isinstance(error, TaffrailError) and error.reason == "UNAVAILABLE":
-                error.message += "; check the address, and whether the cluster uses TLS"
+            no_answer = "UNAVAILABLE", "DEADLINE_EXCEEDED"
+            if isinstance(error, TaffrailError) and error.reason in no_answer:
+                error.message += (
+                    "; is a server running? 'taffrail server' starts one. "
+                    "Otherwise check the address, and whether the cluster uses TLS"
+                )
             raise
         self._sender.is_open = True
         self._sender.hurry()

@@ -101,6 +101,30 @@ class ProcessorTest {
     }
 
     @Test
+    void aStopWarnsOfFinishedRecordsThatItCannotCommit() {
+        RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+        for (int n = 0; n < 3; n++) {
+            batch.append(n, new byte[] {(byte) n}, new byte[1], List.of());
+        }
+        cluster.partition("t", 0).store(batch.build(), 1);
+        Processor processor = processor(QUICKLY);
+        Processor.Handler handler =
+                record -> {
+                    if (record.offset() == 0) {
+                        throw new RetryLaterException(Duration.ofHours(1));
+                    } else if (record.offset() == 2) {
+                        processor.stop();
+                    }
+                };
+
+        List<String> log =
+                LoggedHealth.during(
+                        () -> Conditions.await("the end", start(processor, 2, handler)::isDone));
+
+        assertThat(log).filteredOn(line -> line.endsWith("delivered again: 2 of t-0")).hasSize(1);
+    }
+
+    @Test
     void aRevokedPartitionWaitsForItsHandlerWhileOthersGoOn() {
         store(1, 5);
         var running = start(processor(QUICKLY), 2, this::holdPartition1);

@@ -5,13 +5,16 @@ import com.google.common.base.Throwables;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.group.ProcessorInput;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
 
 /**
  * Loop of a processor on the application's thread: reads what the schedule wants, begins its tasks,
@@ -134,6 +137,20 @@ final class HandlerLoop<T extends Schedule.Task> {
         input.processed(schedule.takeProgress());
         counters.retrying = schedule.retrying();
         input.commitSoon();
+        warnOfRepeats();
+    }
+
+    private void warnOfRepeats() {
+        Map<PartitionRef, Integer> repeats = schedule.takeRepeats();
+        if (!repeats.isEmpty()) {
+            HealthLog.LOG.warn(
+                    "group {}: gives up partitions in which an earlier record is unfinished,"
+                            + " so finished records will be delivered again: {}",
+                    input.groupId(),
+                    repeats.entrySet().stream()
+                            .map(each -> each.getValue() + " of " + each.getKey())
+                            .collect(Collectors.joining(", ")));
+        }
     }
 
     private long idleNanos() {
@@ -181,5 +198,8 @@ final class HandlerLoop<T extends Schedule.Task> {
         }
         workers.shutDown();
         counters.retrying = 0;
+        ownership.active().forEach(schedule::drop);
+        input.processed(schedule.takeProgress());
+        warnOfRepeats();
     }
 }

@@ -158,6 +158,11 @@ final class KeyOrder {
         return last;
     }
 
+    /** Returns the number of finished records that follow an unfinished one. */
+    int finishedAhead() {
+        return (int) window.stream().filter(entry -> entry.finished).count();
+    }
+
     void drop() {
         dropped = true;
     }

@@ -24,6 +24,7 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
     private final Queue<KeyOrder> turns = new ArrayDeque<>();
 
     private final Queue<Retry> retries = new PriorityQueue<>(Comparator.comparingLong(Retry::due));
+    private final Map<PartitionRef, Integer> repeats = new LinkedHashMap<>();
     private int running;
 
     RecordSchedule(int concurrency) {
@@ -102,8 +103,27 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
     public List<ConsumerRecord> takeProgress() {
         List<ConsumerRecord> last = new ArrayList<>();
         partitions.values().forEach(order -> order.takeProgress().ifPresent(last::add));
-        partitions.values().removeIf(order -> order.isDropped() && !order.isRunning());
+        partitions.forEach(this::noteRepeats);
+        partitions.values().removeIf(RecordSchedule::hasEnded);
         return last;
+    }
+
+    private static boolean hasEnded(KeyOrder order) {
+        return order.isDropped() && !order.isRunning();
+    }
+
+    private void noteRepeats(PartitionRef partition, KeyOrder order) {
+        int count = hasEnded(order) ? order.finishedAhead() : 0;
+        if (count > 0) {
+            repeats.put(partition, count);
+        }
+    }
+
+    @Override
+    public Map<PartitionRef, Integer> takeRepeats() {
+        Map<PartitionRef, Integer> taken = new LinkedHashMap<>(repeats);
+        repeats.clear();
+        return taken;
     }
 
     @Override

@@ -4,6 +4,7 @@ package io.taffrail.client.process;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Decisions about which records a handler gets next, and which may be committed. Pure, and for one
@@ -43,6 +44,14 @@ interface Schedule<T extends Schedule.Task> {
 
     /** Drops the records of a partition that are not running. Add new ones only when none runs. */
     void drop(PartitionRef partition);
+
+    /**
+     * Returns how many finished records of each dropped partition follow an unfinished one. Names a
+     * partition once, after the {@link #takeProgress} that follows its last task.
+     */
+    default Map<PartitionRef, Integer> takeRepeats() {
+        return Map.of();
+    }
 
     boolean isRunning(PartitionRef partition);
 

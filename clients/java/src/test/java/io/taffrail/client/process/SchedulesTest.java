@@ -118,6 +118,25 @@ class SchedulesTest {
     }
 
     @Test
+    void finishedRecordsBehindAnUnfinishedOneAreCountedOnceTheirPartitionEnds() {
+        RecordSchedule schedule = new RecordSchedule(2);
+        schedule.add(records(P0, 4), 0);
+        KeyOrder.Entry oldest = schedule.next(0);
+        schedule.finish(schedule.next(0));
+        KeyOrder.Entry last = schedule.next(0);
+        schedule.repeat(oldest, new Outcome.Again(Duration.ofNanos(9), 1, false), 0);
+        schedule.drop(P0);
+        assertThat(schedule.takeProgress()).isEmpty();
+        assertThat(schedule.takeRepeats()).isEmpty();
+
+        schedule.finish(last);
+
+        assertThat(schedule.takeProgress()).isEmpty();
+        assertThat(schedule.takeRepeats()).isEqualTo(Map.of(P0, 2));
+        assertThat(schedule.takeRepeats()).isEmpty();
+    }
+
+    @Test
     void anUnfinishedRecordLimitsHowManyPassIt() {
         RecordSchedule schedule = new RecordSchedule(2);
         schedule.add(records(P0, 10_100), 0);
