@@ -358,6 +358,7 @@ public final class TaffrailClient implements AutoCloseable {
             calling.get().afterEnd(() -> close(forHandlers, closeRest));
             return;
         }
+        exitFlush.noteClose();
         processors.forEach(each -> each.awaitEnd(forHandlers.get()));
         workers.forEach(each -> Waits.awaitDone(each.ended(), forHandlers.get()));
         closeRest.run();

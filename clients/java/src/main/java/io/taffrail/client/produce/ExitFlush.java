@@ -4,6 +4,8 @@ package io.taffrail.client.produce;
 import io.taffrail.client.connection.Waits;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 
 /**
  * Shutdown hook that flushes the producers of a client. It closes nothing, because the
@@ -14,6 +16,8 @@ public final class ExitFlush {
     private final Duration timeout;
     private Thread hook; // null while none is registered
     private volatile boolean ending;
+    private volatile boolean closing;
+    private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
     /**
      * @param producers thread-safe view of the open producers
@@ -37,7 +41,15 @@ public final class ExitFlush {
         }
     }
 
+    /** Called when the client begins to close, which flushes what its handlers still send. */
+    public void noteClose() {
+        closing = true;
+        producers.forEach(StreamingProducer::forgetExit);
+    }
+
+    /** Called when the client has closed its producers. */
     public synchronized void unregister() {
+        closed.complete(null);
         if (hook != null) {
             try {
                 Runtime.getRuntime().removeShutdownHook(hook);
@@ -47,11 +59,15 @@ public final class ExitFlush {
         }
     }
 
-    private void flush() {
+    void flush() {
         ending = true;
+        Supplier<Duration> left = Waits.countdown(timeout);
         Waits.awaitDone(
                 FailedRecords.sum(producers.stream().map(StreamingProducer::flushed).toList()),
-                timeout);
+                left.get());
+        if (closing) { // probably in another hook, so its records are not dropped
+            Waits.awaitDone(closed, left.get());
+        }
         producers.forEach(StreamingProducer::reportExit);
     }
 }

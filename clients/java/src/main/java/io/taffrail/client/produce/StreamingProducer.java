@@ -396,6 +396,11 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         warnsOfExit.set(true);
     }
 
+    /** Called when a close will flush further records after all. */
+    void forgetExit() {
+        warnsOfExit.set(false);
+    }
+
     /** Logs the records that the end of the JVM takes with it. */
     void reportExit() {
         noteExit();
