@@ -26,7 +26,7 @@ async function ship(record) {
 
 const client = await connect(undefined, { waitForBroker: false });
 const consumer = client.consume("orders", { group: "shipping" });
-for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => consumer.stop());
+for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => consumer.stop());
 try {
   await consumer.process(ship, { concurrency }); // an order that fails is tried again until it succeeds
 } finally {
