@@ -179,7 +179,7 @@ class MainTest {
                 Arguments.of(List.of("consume", "t", "--from", "-2"), "--tail 2"),
                 Arguments.of(List.of("consume", "t", "--to", "1h"), "There is no end time"),
                 Arguments.of(List.of("consume", "t", "-f", "%k %s"), "'{key} {value}'"),
-                Arguments.of(List.of("group", "lag"), "Did you mean 'describe'?"),
+                Arguments.of(List.of("group", "lag"), "'taffrail group describe'?"),
                 Arguments.of(List.of("consume", "t", "--from", "@noon"), "is not a time"),
                 Arguments.of(
                         List.of("consume", "t", "--tail", "1", "--from", "2"),
