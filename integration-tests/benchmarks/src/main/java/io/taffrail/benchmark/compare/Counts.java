@@ -5,11 +5,11 @@ import com.sun.management.ThreadMXBean;
 import com.sun.tools.attach.VirtualMachine;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalDouble;
-import java.util.stream.Collectors;
+import java.util.Optional;
 import javax.management.remote.JMXConnector;
 import javax.management.remote.JMXConnectorFactory;
 import javax.management.remote.JMXServiceURL;
@@ -19,19 +19,28 @@ import javax.management.remote.JMXServiceURL;
  * gets a round of its own. One thread calls this class.
  */
 final class Counts {
-    private static final String EVENT = "raw_syscalls:sys_enter";
-
     private final List<ProcessHandle> jvms;
+    private final Map<PerfEvent, Process> perfs = new EnumMap<>(PerfEvent.class);
     private Map<String, Long> allocatedBefore;
     private Map<Path, Long> wakeUpsBefore;
-    private Process perf;
 
     /**
      * Counts of one round.
      *
-     * @param systemCalls empty if perf is missing, or if this user may not trace
+     * @param events lacks those that this machine or this user cannot count
      */
-    record Result(OptionalDouble systemCalls, long wakeUps, long allocatedBytes) {}
+    record Result(Map<PerfEvent, Double> events, long wakeUps, long allocatedBytes) {
+        Optional<Double> of(PerfEvent event) {
+            return Optional.ofNullable(events.get(event));
+        }
+
+        Result minus(Result other) {
+            Map<PerfEvent, Double> rest = new EnumMap<>(PerfEvent.class);
+            events.forEach(
+                    (event, own) -> other.of(event).ifPresent(less -> rest.put(event, own - less)));
+            return new Result(rest, wakeUps - other.wakeUps, allocatedBytes - other.allocatedBytes);
+        }
+    }
 
     Counts(List<ProcessHandle> jvms) {
         this.jvms = jvms;
@@ -39,39 +48,20 @@ final class Counts {
 
     void start() throws Exception {
         allocatedBefore = allocated();
-        String pids = jvms.stream().map(jvm -> "" + jvm.pid()).collect(Collectors.joining(","));
-        // The inner shell prints a line when perf counts, and ends with its input.
-        perf =
-                new ProcessBuilder(
-                                "env",
-                                "LC_ALL=C",
-                                "perf",
-                                "stat",
-                                "-x,",
-                                "-e",
-                                EVENT,
-                                "-p",
-                                pids,
-                                "--",
-                                "sh",
-                                "-c",
-                                "echo; cat")
-                        .redirectErrorStream(true)
-                        .start();
-        perf.inputReader().readLine();
+        for (PerfEvent event : PerfEvent.values()) {
+            perfs.put(event, event.start(jvms));
+        }
         wakeUpsBefore = Threads.of(jvms).wakeUps();
     }
 
     Result stop() throws Exception {
-        perf.getOutputStream().close();
+        for (Process perf : perfs.values()) {
+            perf.getOutputStream().close();
+        }
         long wakeUps = Threads.increase(wakeUpsBefore, Threads.of(jvms).wakeUps());
-        OptionalDouble calls =
-                perf.inputReader()
-                        .lines()
-                        .filter(line -> line.matches("\\d+,," + EVENT + ".*"))
-                        .mapToDouble(line -> Long.parseLong(line.split(",", 2)[0]))
-                        .max();
-        return new Result(calls, wakeUps, Threads.increase(allocatedBefore, allocated()));
+        Map<PerfEvent, Double> events = new EnumMap<>(PerfEvent.class);
+        perfs.forEach((event, perf) -> event.read(perf).ifPresent(sum -> events.put(event, sum)));
+        return new Result(events, wakeUps, Threads.increase(allocatedBefore, allocated()));
     }
 
     /** Returns the bytes that each thread has allocated on the heap. */

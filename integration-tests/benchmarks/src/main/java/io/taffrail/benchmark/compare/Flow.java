@@ -118,6 +118,9 @@ final class Flow implements Trial {
                     return ledger.isBalanced();
                 });
         figures.putAll(load.moved(ledger.sent() - first, startNanos));
+        if (recordsPerSecond != TOP_RATE) {
+            figures.put(Figure.RECORDS, (double) (ledger.sent() - first));
+        }
         resting = true;
         received.takeEndToEnd(figures);
         return figures;

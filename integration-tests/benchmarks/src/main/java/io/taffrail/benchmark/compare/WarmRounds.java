@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import static io.taffrail.benchmark.compare.PerfEvent.SYSTEM_CALLS;
+
 import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -124,20 +126,41 @@ final class WarmRounds {
         Counts brokerCounts = new Counts(bench.servers());
         Counts clientCounts = new Counts(List.of(ProcessHandle.current()));
         brokerCounts.start();
+        long startNanos = System.nanoTime();
         clientCounts.start();
-        double megabytes = trial.round(length).get(Figure.MEGABYTES);
+        Map<Figure, Double> round = trial.round(length);
         Counts.Result client = clientCounts.stop();
+        long nanos = System.nanoTime() - startNanos;
         Counts.Result brokers = brokerCounts.stop();
-        brokers.systemCalls().ifPresent(calls -> figures.put(Figure.BROKER_CALLS, calls));
-        client.systemCalls().ifPresent(calls -> figures.put(Figure.CLIENT_CALLS, calls));
+        brokers.of(SYSTEM_CALLS).ifPresent(calls -> figures.put(Figure.BROKER_CALLS, calls));
+        client.of(SYSTEM_CALLS).ifPresent(calls -> figures.put(Figure.CLIENT_CALLS, calls));
         figures.put(Figure.BROKER_WAKE_UPS, (double) brokers.wakeUps());
         figures.put(Figure.CLIENT_WAKE_UPS, (double) client.wakeUps());
         figures.put(Figure.BROKER_ALLOCATED, brokers.allocatedBytes() / 1e6);
         figures.put(Figure.CLIENT_ALLOCATED, client.allocatedBytes() / 1e6);
         bench.forwardedBytes()
                 .ifPresent(bytes -> figures.put(Figure.FORWARDED, (bytes - forwardedBefore) / 1e6));
-        figures.replaceAll((figure, total) -> total / megabytes);
+        figures.replaceAll((figure, total) -> total / round.get(Figure.MEGABYTES));
         settle(1);
+        if (round.containsKey(Figure.RECORDS)) {
+            figures.putAll(perRecord(brokers.minus(countIdle(nanos)), round.get(Figure.RECORDS)));
+        }
+        return figures;
+    }
+
+    private Counts.Result countIdle(long nanos) throws Exception {
+        Counts idle = new Counts(bench.servers());
+        idle.start();
+        TimeUnit.NANOSECONDS.sleep(nanos);
+        return idle.stop();
+    }
+
+    private Map<Figure, Double> perRecord(Counts.Result brokers, double records) {
+        Map<Figure, Double> figures = new EnumMap<>(Figure.class);
+        brokers.events().forEach((event, sum) -> figures.put(event.perRecord, sum));
+        figures.put(Figure.RECORD_WAKE_UPS, (double) brokers.wakeUps());
+        figures.put(Figure.RECORD_ALLOCATED, brokers.allocatedBytes() / 1e3 / bench.nodeCount());
+        figures.replaceAll((figure, total) -> total / records);
         return figures;
     }
 

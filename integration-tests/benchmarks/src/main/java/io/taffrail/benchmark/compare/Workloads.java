@@ -60,15 +60,26 @@ final class Workloads {
                 name + "steady",
                 title + "default clients, 100 partitions at 5 MB/s",
                 cluster,
-                bench -> steady(bench, STEADY_RATE, 5));
+                bench -> steady(bench, 100, STEADY_RATE, 5));
+        add(
+                name + "trickle",
+                title + "default clients, 100 partitions, 200 records/s",
+                cluster,
+                bench -> steady(bench, 100, 200, 10));
+        add(
+                name + "single",
+                title + "default clients, one partition, 50 records/s, so that nothing is batched",
+                cluster,
+                bench -> steady(bench, 1, 50, 10));
     }
 
     /**
      * Returns a trial whose rounds have several lengths. A queue needs time to grow, and the
      * write-back after a round adds disk writes for every partition.
      */
-    private static Trial steady(Bench bench, int recordsPerSecond, int lengths) throws Exception {
-        Flow flow = Flow.open(bench, Load.defaults(100), recordsPerSecond);
+    private static Trial steady(Bench bench, int partitions, int recordsPerSecond, int lengths)
+            throws Exception {
+        Flow flow = Flow.open(bench, Load.defaults(partitions), recordsPerSecond);
         return Trial.of(length -> flow.round(length.multipliedBy(lengths)), flow::close);
     }
 
@@ -127,7 +138,7 @@ final class Workloads {
                     SWEEP + rate,
                     "default clients, 100 partitions, " + rate + " MB/s offered",
                     one,
-                    bench -> steady(bench, rate * 1_000, 3));
+                    bench -> steady(bench, 100, rate * 1_000, 3));
         }
     }
 
