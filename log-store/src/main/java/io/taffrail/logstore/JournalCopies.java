@@ -10,11 +10,13 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,18 +64,15 @@ final class JournalCopies {
     }
 
     private final class Copy implements Journal.Request {
-        final JournalRecord record;
         final Segment from;
+        final long endPosition;
+        final long endOffset;
         final CompletableFuture<Void> done = new CompletableFuture<>();
 
-        Copy(JournalRecord record, Segment from) {
-            this.record = record;
+        Copy(Segment from, long endPosition, long endOffset) {
             this.from = from;
-        }
-
-        @Override
-        public JournalRecord record() {
-            return record;
+            this.endPosition = endPosition;
+            this.endOffset = endOffset;
         }
 
         @Override
@@ -141,27 +140,26 @@ final class JournalCopies {
             }
             from = coveredPosition;
         }
-        ByteBuffer entries = ByteBuffer.allocate((int) (end - from));
-        int earlierBytes = entries.capacity();
+        List<ByteBuffer> entries = Arrays.asList(appended);
+        int earlierBytes = (int) (end - from);
         for (ByteBuffer bytes : appended) {
             earlierBytes -= bytes.remaining();
         }
-        if (earlierBytes > 0 && !read(active, from, entries.limit(earlierBytes))) {
-            return;
-        }
-        entries.limit(entries.capacity());
-        for (ByteBuffer bytes : appended) {
-            entries.put(bytes.duplicate());
+        if (earlierBytes > 0) {
+            ByteBuffer earlier = ByteBuffer.allocate(earlierBytes);
+            if (!read(active, from, earlier)) {
+                return;
+            }
+            entries = Stream.concat(Stream.of(earlier.flip()), entries.stream()).toList();
         }
         JournalRecord.Log log =
                 new JournalRecord.Log(partition.topicId(), partition.partition(), key);
-        Copy copy =
-                new Copy(
-                        new JournalRecord(
-                                log, active.baseOffset(), from, active.endOffset(), entries.flip()),
-                        active);
+        JournalRecord.Draft record =
+                new JournalRecord.Draft(
+                        log, active.baseOffset(), from, active.endOffset(), entries);
+        Copy copy = new Copy(active, end, active.endOffset());
         synchronized (this) {
-            if (segment == active && journal.add(link, copy)) {
+            if (segment == active && journal.add(link, copy, record)) {
                 pending.add(copy);
                 coveredPosition = Math.max(coveredPosition, end);
                 copiedEndOffset = active.endOffset();
@@ -206,7 +204,7 @@ final class JournalCopies {
         Copy found = null;
         for (var copies = pending.descendingIterator(); copies.hasNext(); ) {
             Copy copy = copies.next();
-            if (copy.record.endOffset() < endOffset) {
+            if (copy.endOffset < endOffset) {
                 break;
             }
             found = copy;
@@ -219,10 +217,9 @@ final class JournalCopies {
         if (!pending.remove(copy)) {
             return false;
         }
-        durableEndOffset = copy.record.endOffset();
+        durableEndOffset = copy.endOffset;
         if (copy.from == segment) {
-            long end = copy.record.position() + copy.record.entries().remaining();
-            durablePosition = Math.max(durablePosition, end);
+            durablePosition = Math.max(durablePosition, copy.endPosition);
         }
         return true;
     }
@@ -232,7 +229,7 @@ final class JournalCopies {
             return Optional.empty();
         }
         segment = null; // no copy may continue this one
-        return Optional.of(groupCommit.whenDurable(copy.record.endOffset()));
+        return Optional.of(groupCommit.whenDurable(copy.endOffset));
     }
 
     private static void completeLike(CompletableFuture<Void> source, CompletableFuture<Void> done) {
@@ -295,16 +292,13 @@ final class JournalCopies {
         }
         end(
                 ended,
-                copy -> copy.record.endOffset() <= endOffset,
+                copy -> copy.endOffset <= endOffset,
                 new IOException("the log was truncated at offset " + endOffset));
     }
 
     /** Fails the callers that wait for copies, unless the log has been forced that far. */
     void fail(IOException cause) {
-        end(
-                takePending(),
-                copy -> copy.record.endOffset() <= groupCommit.durableEndOffset(),
-                cause);
+        end(takePending(), copy -> copy.endOffset <= groupCommit.durableEndOffset(), cause);
     }
 
     private synchronized List<Copy> takePending() {

@@ -73,10 +73,10 @@ public final class LogCheckpoints {
     /**
      * Stores durably how far the log is forced and committed, unless that is stored already.
      * Forcing {@code fsynced-end} would be cheaper, but records that are lost together with that
-     * file would go unnoticed.
+     * file would go unnoticed. Appends and their copies in the journal continue meanwhile.
      */
     public void store() throws IOException {
-        guard.exclusivelyInUpkeep(() -> claims.raiseRecoveryPoint(groupCommit.durableEndOffset()));
+        guard.betweenRounds(() -> claims.raiseRecoveryPoint(groupCommit.durableEndOffset()));
     }
 
     /**

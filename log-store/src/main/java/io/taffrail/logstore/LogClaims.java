@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * it is true. Before entries are removed, the claims about them are lowered.
  *
  * <p>Any thread may read. Changes need the log's lock, except that a round of fsync changes the
- * recovery point, the journal key and {@code fsynced-end} without it, and that the high watermark
- * rises without it.
+ * recovery point, the journal key and {@code fsynced-end} without it, as does a checkpoint between
+ * two rounds, and that the high watermark rises without it.
  */
 final class LogClaims {
     private static final Logger LOG = LoggerFactory.getLogger(LogClaims.class);

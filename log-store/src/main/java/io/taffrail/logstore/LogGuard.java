@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
@@ -30,7 +31,7 @@ final class LogGuard {
 
     /** Receives the outcome of changes. */
     interface Owner {
-        /** Called under the lock when a change has begun. */
+        /** Called when a change has begun. */
         void began();
 
         /** Called when a write or an fsync has failed. The log rejects all changes from then on. */
@@ -55,6 +56,7 @@ final class LogGuard {
     private final GroupCommit groupCommit;
     private final Owner owner;
     private final IoTimer changing;
+    private final IoTimer unlocked; // of the change that runs between rounds
     private final ReentrantLock lock = new ReentrantLock();
     private volatile List<DamagedRange> damage;
     private volatile boolean awaitsRepair; // damage was found when the log was opened
@@ -80,6 +82,7 @@ final class LogGuard {
         this.damage = damage;
         this.owner = owner;
         this.changing = new IoTimer(clock);
+        this.unlocked = new IoTimer(clock);
         this.awaitsRepair = !damage.isEmpty();
     }
 
@@ -197,6 +200,33 @@ final class LogGuard {
                 });
     }
 
+    /**
+     * Runs a change of the log's claims for the upkeep thread, in place of a round of fsync. So it
+     * excludes truncation and a clean close, but does not hold the lock.
+     *
+     * @throws TooManyOpenFilesException if a truncation waits for a file descriptor
+     */
+    void betweenRounds(Change change) throws IOException {
+        if (!groupCommit.exclusivelyUnless(files::isWaiting, () -> runUnlocked(change))) {
+            throw truncationWaits();
+        }
+    }
+
+    private void runUnlocked(Change change) throws IOException {
+        try {
+            unlocked.begin();
+            owner.began();
+            requireOpen();
+            change.run();
+        } catch (TooManyOpenFilesException e) {
+            throw e;
+        } catch (IOException e) {
+            throw failed(e);
+        } finally {
+            unlocked.end();
+        }
+    }
+
     private void runExclusive(boolean repairs, Change change) throws IOException {
         lock.lock();
         try {
@@ -237,11 +267,13 @@ final class LogGuard {
      * waits for a file descriptor. Takes no lock.
      */
     Duration changeDuration() {
-        return files.isWaiting() ? Duration.ZERO : changing.outstanding();
+        return files.isWaiting()
+                ? Duration.ZERO
+                : Collections.max(List.of(changing.outstanding(), unlocked.outstanding()));
     }
 
     boolean isChanging() {
-        return changing.isRunning();
+        return changing.isRunning() || unlocked.isRunning();
     }
 
     boolean isOpen() {

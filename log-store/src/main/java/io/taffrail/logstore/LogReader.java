@@ -21,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Finds entries by offset and by time. Takes no lock: it reads the current list of segments, and
@@ -28,6 +29,11 @@ import java.util.OptionalLong;
  * longer serves the damaged offsets. Thread-safe.
  */
 final class LogReader {
+    /** Buffer of the last verification, of any log. Scrubbing alone reads 4 MiB a second. */
+    private static final AtomicReference<ByteBuffer> SPARE = new AtomicReference<>();
+
+    private static final int MAX_SPARE_BYTES = 1 << 20;
+
     private final PartitionLog log;
     private final SegmentContext context;
     private final Slices slices;
@@ -170,9 +176,9 @@ final class LogReader {
         if (!(result instanceof LogSlice slice)) {
             return result;
         }
-        ByteBuffer bytes;
+        ByteBuffer bytes = takeBuffer(slice.bytes());
         try {
-            bytes = slice.copy();
+            slice.read(0, bytes);
         } catch (IOException e) {
             slice.close();
             if (log.damage().size() > knownDamage) {
@@ -180,6 +186,23 @@ final class LogReader {
             }
             throw e;
         }
+        LogReadResult verified = verified(slice, bytes.flip(), fromOffset);
+        if (bytes.capacity() <= MAX_SPARE_BYTES) {
+            SPARE.set(bytes);
+        }
+        return verified;
+    }
+
+    private static ByteBuffer takeBuffer(int bytes) {
+        ByteBuffer spare = SPARE.getAndSet(null);
+        return spare != null && spare.capacity() >= bytes
+                ? spare.clear().limit(bytes)
+                : ByteBuffer.allocate(bytes);
+    }
+
+    /** Returns the slice with these bytes, or its part before the first damage, or that damage. */
+    private LogReadResult verified(LogSlice slice, ByteBuffer bytes, long fromOffset)
+            throws IOException {
         long expected = fromOffset;
         for (int at = 0; at < bytes.limit(); at += RecordBatchLayout.entryBytes(bytes, at)) {
             EntryCheck check =

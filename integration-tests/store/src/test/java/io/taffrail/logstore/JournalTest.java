@@ -22,6 +22,7 @@ import io.taffrail.testsupport.Operation.Kind;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -172,6 +173,39 @@ class JournalTest {
         assertThat(forced).containsExactly("fsynced-end");
         cutPowerAndStart();
         assertThat(logs.get(0).highWatermark()).isOne();
+    }
+
+    @Test
+    void smallAppendsAreAcknowledgedWhileTheCheckpointIsForced() throws IOException {
+        PartitionLog log = logs.get(0);
+        acknowledge(log, "before");
+        log.flush();
+        List<Duration> reported = new ArrayList<>();
+        disk.onBeforeForce(
+                path -> {
+                    if (path.endsWith("checkpoint.tmp")) {
+                        assertThat(CompletableFuture.runAsync(() -> acknowledgeMeanwhile(log)))
+                                .succeedsWithin(Duration.ofSeconds(10));
+                        node.clock.advance(Duration.ofSeconds(7));
+                        log.reportSlowIo(Duration.ofSeconds(5));
+                        reported.addAll(slow);
+                    }
+                });
+
+        log.checkpoints().store();
+
+        assertThat(reported).containsExactly(Duration.ofSeconds(7));
+        disk.onBeforeForce(path -> {});
+        cutPowerAndStart();
+        assertThat(values(0)).containsExactly("value", "before", "meanwhile");
+    }
+
+    private void acknowledgeMeanwhile(PartitionLog log) {
+        try {
+            acknowledge(log, "meanwhile");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private List<String> forcedFiles() {

@@ -13,7 +13,6 @@ import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -47,8 +46,6 @@ public final class Journal {
 
     /** Record that waits for its round. One of the last two methods is called, without a lock. */
     public interface Request {
-        JournalRecord record();
-
         void durable();
 
         /** Called if the round has failed. The log must force its own segment. */
@@ -92,8 +89,8 @@ public final class Journal {
 
     private State state = State.NEW;
     private JournalStart start;
-    private List<Request> waiting = new ArrayList<>();
-    private int waitingBytes;
+    private RoundRecords waiting = new RoundRecords();
+    private RoundRecords writing = new RoundRecords(); // belongs to the round while one runs
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
@@ -299,8 +296,7 @@ public final class Journal {
      */
     public void checkInvariants() {
         synchronized (lock) {
-            int bytes = waiting.stream().mapToInt(request -> request.record().bytes()).sum();
-            check(bytes == waitingBytes, "%d bytes wait, but %d are counted", bytes, waitingBytes);
+            int bytes = waiting.bytes();
             check(bytes <= MAX_WAITING_BYTES, "%d bytes wait, too many for a round", bytes);
             checkpoints.checkInvariants();
             // Closing empties the journal without waiting for its last round.
@@ -313,7 +309,7 @@ public final class Journal {
     /** Checks the places in the ring. The caller holds {@link #lock}. */
     private void checkBlocks() {
         long first = start.first();
-        long end = next + Block.countFor(waitingBytes);
+        long end = next + Block.countFor(waiting.bytes());
         check(first <= durableEnd, "first block %d > durable end %d", first, durableEnd);
         check(durableEnd <= next, "durable end %d > next block %d", durableEnd, next);
         check(end <= start.limit(), "blocks up to %d would overwrite block %d", end, first);
@@ -335,14 +331,13 @@ public final class Journal {
 
     // Rounds
 
-    /** Adds a record to the next round. Returns false if the journal does not take it. */
-    public boolean add(Holder holder, Request request) {
+    /** Copies a record to the next round. Returns false if the journal does not take it. */
+    public boolean add(Holder holder, Request request, JournalRecord.Draft record) {
         synchronized (lock) {
-            int bytes = waitingBytes + request.record().bytes();
+            int bytes = waiting.bytes() + record.bytes();
             full = state == State.RUNNING && next + Block.countFor(bytes) > start.limit();
             if (state == State.RUNNING && bytes <= MAX_WAITING_BYTES && !full) {
-                waiting.add(request);
-                waitingBytes = bytes;
+                waiting.add(request, record);
                 checkpoints.added(holder);
                 emptied = false;
                 return true;
@@ -375,23 +370,23 @@ public final class Journal {
     }
 
     private void runRound() {
-        List<Request> round;
+        RoundRecords round;
         JournalStart ring;
         long first;
         long end;
         synchronized (lock) {
             round = waiting;
-            waiting = new ArrayList<>();
+            waiting = writing;
+            writing = round;
             ring = start;
             first = next;
-            end = first + Block.countFor(waitingBytes);
+            end = first + Block.countFor(round.bytes());
             next = end;
-            waitingBytes = 0;
         }
         long reached = ring.bytesFor(first, end);
         long fileBytes = ring.fileBytesFor(reached);
         if (!write(ring, first, fileBytes, round)) {
-            round.forEach(Request::failed);
+            round.end().forEach(Request::failed);
             return;
         }
         synchronized (lock) {
@@ -402,7 +397,7 @@ public final class Journal {
         if (fileBytes > ring.fileBytes()) {
             storeSize(fileBytes);
         }
-        round.forEach(Request::durable);
+        round.end().forEach(Request::durable);
     }
 
     /** Stores the size of the file, because a shortened one looks like one with fewer rounds. */
@@ -440,7 +435,7 @@ public final class Journal {
         }
     }
 
-    private boolean write(JournalStart ring, long first, long fileBytes, List<Request> round) {
+    private boolean write(JournalStart ring, long first, long fileBytes, RoundRecords round) {
         synchronized (fileLock) {
             if (!isRunning()) {
                 return false; // a replay ends at the blocks of a round that failed
@@ -450,7 +445,7 @@ public final class Journal {
                 if (fileBytes > ring.fileBytes()) {
                     file.growTo(fileBytes);
                 }
-                file.writeRound(ring, first, round.stream().map(Request::record).toList());
+                file.writeRound(ring, first, round.encoded());
                 onForced.accept(outstanding());
                 return true;
             } catch (IOException e) {

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
-import java.util.List;
 
 /**
  * File {@code journal}, open for writing: a ring of blocks. It grows until the ring is complete.
@@ -70,14 +69,10 @@ final class JournalFile implements Closeable {
         }
     }
 
-    /** Writes records to the blocks from {@code first} on, and forces them. */
-    void writeRound(JournalStart start, long first, List<JournalRecord> records)
-            throws IOException {
+    /** Writes encoded records to the blocks from {@code first} on, and forces them. */
+    void writeRound(JournalStart start, long first, ByteBuffer records) throws IOException {
         begin(start, first);
-        for (JournalRecord record : records) {
-            put(record.header());
-            put(record.entries());
-        }
+        put(records);
         finish();
     }
 

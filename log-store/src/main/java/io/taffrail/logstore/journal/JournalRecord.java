@@ -4,6 +4,7 @@ package io.taffrail.logstore.journal;
 import io.taffrail.model.TopicId;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.List;
 
 /**
  * Copy of whole entries, and their place in a segment. All bytes of the log before them are forced,
@@ -40,19 +41,41 @@ public record JournalRecord(
      */
     public record Log(TopicId topicId, int partition, long key) {}
 
-    int bytes() {
-        return HEADER_BYTES + entries.remaining();
+    /**
+     * Record that is about to be added.
+     *
+     * @param entries pieces of the entries, which the journal copies without changing them
+     */
+    public record Draft(
+            Log log,
+            long segmentBaseOffset,
+            long position,
+            long endOffset,
+            List<ByteBuffer> entries) {
+        int bytes() {
+            int bytes = HEADER_BYTES;
+            for (ByteBuffer piece : entries) {
+                bytes += piece.remaining();
+            }
+            return bytes;
+        }
+
+        /** Appends the record to a little-endian buffer. */
+        void writeTo(ByteBuffer target) {
+            log.topicId().writeTo(target.putInt(bytes() - HEADER_BYTES));
+            target.putInt(log.partition())
+                    .putLong(log.key())
+                    .putLong(segmentBaseOffset)
+                    .putLong(position)
+                    .putLong(endOffset);
+            for (ByteBuffer piece : entries) {
+                target.put(piece.duplicate());
+            }
+        }
     }
 
-    ByteBuffer header() {
-        ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-        log.topicId().writeTo(header.putInt(entries.remaining()));
-        return header.putInt(log.partition())
-                .putLong(log.key())
-                .putLong(segmentBaseOffset)
-                .putLong(position)
-                .putLong(endOffset)
-                .flip();
+    int bytes() {
+        return HEADER_BYTES + entries.remaining();
     }
 
     /** Returns the size of the entries that follow a header. */
