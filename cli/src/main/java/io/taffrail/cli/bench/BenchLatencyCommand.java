@@ -40,8 +40,8 @@ import picocli.CommandLine.Spec;
             "Measure latencies while records are appended at a steady rate and consumed.",
             "'acknowledged' is the time until a record is acknowledged, 'consumed' the time until a"
                     + " consumer has received it. Both start when the record was due, so that"
-                    + " delays behind a slow record are counted too. Both include --linger-ms: set"
-                    + " it to 0 to send each record at once."
+                    + " delays behind a slow record are counted too. Both include the time in"
+                    + " a batch: set --linger-ms to 0 to send each record at once."
         })
 final class BenchLatencyCommand implements Callable<Integer> {
     private static final Duration LAST_RECORDS_WITHIN = Duration.ofSeconds(30);

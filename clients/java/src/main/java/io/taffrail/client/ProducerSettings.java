@@ -17,7 +17,8 @@ import java.util.function.Consumer;
  * @param linger time that a batch waits for more records before it is sent although it is not full;
  *     default 5 ms. The other batches for its broker then leave with it. While that broker is slow
  *     to answer, batches of several partitions wait for up to a second longer. A full buffer ends
- *     the linger time.
+ *     the linger time. With 5 ms or less, a batch leaves at once if its broker has answered all
+ *     batches and got none for the linger time.
  * @param maxBufferedBytes maximum size of the records that are not acknowledged yet, in bytes
  *     before compression; at least 1, default 32 MiB
  * @param maxBlock maximum time that {@link Producer#send} waits for the topic's metadata, and then

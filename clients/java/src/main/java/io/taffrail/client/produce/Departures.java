@@ -15,7 +15,8 @@ import java.util.function.LongSupplier;
 /**
  * Times at which the batches for one broker leave that are not full. They leave together, when the
  * oldest has lingered long enough. While the broker has many of them to answer, the next ones keep
- * growing: more tiny batches would only make it slower.
+ * growing: more tiny batches would only make it slower. A short linger time does not apply to the
+ * first batch after a pause, which would probably gather nothing.
  *
  * <p>A backlog leaves in portions, the oldest batches first. Most of the producer's buffer then
  * belongs to batches that still grow, so they become several times as large as if all left at once.
@@ -33,6 +34,9 @@ final class Departures {
      * because the unanswered ones may all belong to partitions that hang.
      */
     private static final long LONGEST_SILENCE_NANOS = Duration.ofMillis(500).toNanos();
+
+    /** Longest linger time that a pause cancels. A user who sets more wants large batches. */
+    private static final Duration SHORT_LINGER = Duration.ofMillis(5);
 
     /** Partition whose open batch waits. */
     interface Partition {
@@ -57,7 +61,9 @@ final class Departures {
     private final BiConsumer<Duration, Runnable> later;
     private final Map<Partition, Long> waiting = new LinkedHashMap<>(); // with the batch's start
     private final Deque<Departure> unanswered = new ArrayDeque<>();
+    private final boolean lingerIsShort;
     private long answeredNanos;
+    private long lastSentNanos;
     private OptionalLong hurriedNanos = OptionalLong.empty();
     private OptionalLong scheduledNanos = OptionalLong.empty();
 
@@ -73,7 +79,18 @@ final class Departures {
         this.windowBytes = windowBytes;
         this.nanoTime = nanoTime;
         this.later = later;
+        this.lingerIsShort = isShort(linger);
         this.answeredNanos = nanoTime.getAsLong();
+        this.lastSentNanos = answeredNanos;
+    }
+
+    static boolean isShort(Duration linger) {
+        return linger.compareTo(SHORT_LINGER) <= 0;
+    }
+
+    /** Called when a batch is sent to this broker, whether it is full or not. */
+    void sent() {
+        lastSentNanos = nanoTime.getAsLong();
     }
 
     /** Lets an open batch leave after those that were added before it. */
@@ -126,8 +143,12 @@ final class Departures {
 
     private long dueNanos(long sinceNanos, boolean awaitsAnswer) {
         boolean hurried = hurriedNanos.isPresent() && hurriedNanos.getAsLong() - sinceNanos >= 0;
+        boolean afterPause =
+                lingerIsShort && unanswered.isEmpty() && sinceNanos - lastSentNanos >= lingerNanos;
         long silenceNanos = Math.max(0, answeredNanos - sinceNanos) + LONGEST_SILENCE_NANOS;
-        return sinceNanos + Math.max(hurried ? 0 : lingerNanos, awaitsAnswer ? silenceNanos : 0);
+        return sinceNanos
+                + Math.max(
+                        hurried || afterPause ? 0 : lingerNanos, awaitsAnswer ? silenceNanos : 0);
     }
 
     private void lookAt(long nanos) {

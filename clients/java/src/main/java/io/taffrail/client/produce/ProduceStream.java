@@ -47,6 +47,7 @@ final class ProduceStream {
             if (trace != null) {
                 fields.setTraceparent(trace.parent()).setTracestate(trace.state());
             }
+            departures.sent();
             sendSoon(ProduceFrame.of(fields.build(), batch));
         }
 

@@ -19,13 +19,15 @@ class DeparturesTest {
             new PriorityQueue<>(Comparator.comparingLong(Task::dueMs));
     private final List<String> departed = new ArrayList<>();
     private long nowMs;
-    private final Departures departures =
-            new Departures(
-                    Duration.ofMillis(5),
-                    () -> 4_000,
-                    () -> MILLISECONDS.toNanos(nowMs),
-                    (delay, work) ->
-                            tasks.add(new Task(nowMs + Math.max(0, delay.toMillis()), work)));
+    private Departures departures = departures(Duration.ofMillis(5));
+
+    private Departures departures(Duration linger) {
+        return new Departures(
+                linger,
+                () -> 4_000,
+                () -> MILLISECONDS.toNanos(nowMs),
+                (delay, work) -> tasks.add(new Task(nowMs + Math.max(0, delay.toMillis()), work)));
+    }
 
     private final class Batch implements Departures.Partition {
         private final String name;
@@ -85,6 +87,44 @@ class DeparturesTest {
     }
 
     @Test
+    void aBatchForAnIdleBrokerLeavesAtOnce() {
+        startAt(10, "first");
+        runUntil(10);
+        departures.sent();
+        startAt(11, "soon after");
+        runUntil(16);
+        departures.sent();
+        startAt(30, "unanswered");
+        runUntil(40);
+        departures.answered(MILLISECONDS.toNanos(35));
+        startAt(50, "idle again");
+        runUntil(100);
+
+        assertThat(departed)
+                .containsExactly(
+                        "first at 10", "soon after at 16", "unanswered at 35", "idle again at 50");
+    }
+
+    @Test
+    void aBrokerThatGetsFullBatchesIsNotIdle() {
+        runUntil(10);
+        departures.sent();
+        startAt(11, "a");
+        runUntil(100);
+
+        assertThat(departed).containsExactly("a at 16");
+    }
+
+    @Test
+    void aLongLingerTimeAppliesToAnIdleBrokerToo() {
+        departures = departures(Duration.ofMillis(6));
+        startAt(50, "a");
+        runUntil(100);
+
+        assertThat(departed).containsExactly("a at 56");
+    }
+
+    @Test
     void aBatchThatLeftFullDoesNotShortenTheLingeringOfOthers() {
         startAt(0, "a").sinceNanos = OptionalLong.empty();
         startAt(4, "b");
@@ -135,7 +175,7 @@ class DeparturesTest {
         startAt(600, "f");
         runUntil(1_000);
 
-        assertThat(departed).containsExactly("c at 520", "d at 520", "e at 605", "f at 605");
+        assertThat(departed).containsExactly("c at 520", "d at 520", "e at 600", "f at 605");
     }
 
     @Test
