@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 
@@ -27,6 +28,8 @@ import java.util.function.IntPredicate;
  */
 public final class ReceivedMessage {
     private final byte[] bytes;
+    private final int at;
+    private final int size;
 
     /**
      * Message in two parts: its parsed header, and the entries that it carries, as bytes.
@@ -37,7 +40,13 @@ public final class ReceivedMessage {
     public record Split<T>(T header, ByteBuffer content) {}
 
     private ReceivedMessage(byte[] bytes) {
+        this(bytes, 0, bytes.length);
+    }
+
+    private ReceivedMessage(byte[] bytes, int at, int size) {
         this.bytes = bytes;
+        this.at = at;
+        this.size = size;
     }
 
     /**
@@ -76,7 +85,7 @@ public final class ReceivedMessage {
         private final ReceivedMessage message;
 
         Again(ReceivedMessage message) {
-            super(message.bytes);
+            super(message.bytes, message.at, message.size);
             this.message = message;
         }
     }
@@ -94,7 +103,7 @@ public final class ReceivedMessage {
      * Returns the bytes for protobuf. They are immutable, so parsed fields may be views of them.
      */
     public ByteString bytes() {
-        return UnsafeByteOperations.unsafeWrap(bytes);
+        return UnsafeByteOperations.unsafeWrap(bytes, at, size);
     }
 
     /**
@@ -107,8 +116,8 @@ public final class ReceivedMessage {
         try {
             int headerBytes = headerBytes(isContent);
             return new Split<>(
-                    parser.parseFrom(bytes, 0, headerBytes),
-                    ByteBuffer.wrap(bytes, headerBytes, bytes.length - headerBytes).slice());
+                    parser.parseFrom(bytes, at, headerBytes),
+                    ByteBuffer.wrap(bytes, at + headerBytes, size - headerBytes).slice());
         } catch (IOException e) {
             throw unreadable("not a message of this method", e);
         }
@@ -117,26 +126,42 @@ public final class ReceivedMessage {
     /** Returns whether the message begins with one of its {@link Parts}. */
     public boolean hasParts() {
         try {
-            return CodedInputStream.newInstance(bytes).readTag() == Parts.TAG;
+            return fields().readTag() == Parts.TAG;
         } catch (IOException e) {
             return false; // its parser reports that
         }
     }
 
     /**
-     * Returns copies of the parts. A view would keep the whole message in memory.
+     * Returns copies of the parts, for a receiver that counts the memory of each.
      *
      * @throws StatusRuntimeException if the message has another field too
      */
     public List<ReceivedMessage> parts() {
+        return partViews().stream().map(ReceivedMessage::copy).toList();
+    }
+
+    private ReceivedMessage copy() {
+        return new ReceivedMessage(Arrays.copyOfRange(bytes, at, at + size));
+    }
+
+    /**
+     * Returns views of the parts. Each keeps the whole message in memory.
+     *
+     * @throws StatusRuntimeException if the message has another field too
+     */
+    public List<ReceivedMessage> partViews() {
         List<ReceivedMessage> parts = new ArrayList<>();
         try {
-            CodedInputStream fields = CodedInputStream.newInstance(bytes);
+            CodedInputStream fields = fields();
             while (!fields.isAtEnd()) {
                 if (fields.readTag() != Parts.TAG) {
                     throw new IOException("a message with parts has another field");
                 }
-                parts.add(new ReceivedMessage(fields.readByteArray()));
+                int partBytes = fields.readRawVarint32();
+                int partAt = at + fields.getTotalBytesRead();
+                fields.skipRawBytes(partBytes); // refuses a size that is negative or too large
+                parts.add(new ReceivedMessage(bytes, partAt, partBytes));
             }
             return parts;
         } catch (IOException e) {
@@ -144,13 +169,17 @@ public final class ReceivedMessage {
         }
     }
 
+    private CodedInputStream fields() {
+        return CodedInputStream.newInstance(bytes, at, size);
+    }
+
     private int headerBytes(IntPredicate isContent) throws IOException {
-        CodedInputStream fields = CodedInputStream.newInstance(bytes);
+        CodedInputStream fields = fields();
         while (true) {
-            int at = fields.getTotalBytesRead();
+            int before = fields.getTotalBytesRead();
             int tag = fields.readTag();
             if (tag == 0 || isContent.test(WireFormat.getTagFieldNumber(tag))) {
-                return at;
+                return before;
             }
             fields.skipField(tag);
         }

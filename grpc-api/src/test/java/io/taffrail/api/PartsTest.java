@@ -2,13 +2,18 @@
 package io.taffrail.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Metadata;
+import io.grpc.StatusRuntimeException;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
+import io.taffrail.api.v1.FetchResponse;
+import io.taffrail.api.v1.RecordBatch;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -73,5 +78,34 @@ class PartsTest {
         assertThat(ReceivedMessage.read(new ByteArrayInputStream(written.toByteArray())).parts())
                 .extracting(ReceivedMessage::bytes)
                 .containsExactly(part.toByteString(), part.toByteString());
+    }
+
+    @Test
+    void aViewOfAPartEndsWhereThePartDoes() {
+        FetchResponse first = FetchResponse.newBuilder().setSlot(1).build();
+        FetchResponse content =
+                FetchResponse.newBuilder()
+                        .addBatches(RecordBatch.newBuilder().setBaseOffset(7))
+                        .build();
+        FetchResponse second = content.toBuilder().setSlot(2).build();
+        byte[] merged =
+                FetchResponse.newBuilder()
+                        .addAllParts(List.of(first, second, first))
+                        .build()
+                        .toByteArray();
+
+        ReceivedMessage.Split<FetchResponse> split =
+                ReceivedMessage.read(new ByteArrayInputStream(merged))
+                        .partViews()
+                        .get(1)
+                        .split(
+                                FetchResponse.parser(),
+                                field -> field == FetchResponse.BATCHES_FIELD_NUMBER);
+
+        assertThat(split.header()).isEqualTo(FetchResponse.newBuilder().setSlot(2).build());
+        assertThat(split.content()).isEqualTo(ByteBuffer.wrap(content.toByteArray()));
+        ReceivedMessage cut =
+                ReceivedMessage.read(new ByteArrayInputStream(merged, 0, merged.length - 1));
+        assertThatThrownBy(cut::partViews).isInstanceOf(StatusRuntimeException.class);
     }
 }

@@ -22,7 +22,7 @@ import io.taffrail.broker.replication.stream.FollowerIdentity;
 import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.stream.HandOvers;
+import io.taffrail.broker.stream.BatchingExecutor;
 import io.taffrail.broker.tier.BrokerTiers;
 import io.taffrail.broker.tier.TierEnvironment;
 import io.taffrail.logstore.DiskReserve;
@@ -100,7 +100,7 @@ record HeldReplicas(
                         setting.directory().path(),
                         setting.directory().logsDirectory(),
                         setting.clock(),
-                        HandOvers.around(setting.threads().flushers()),
+                        BatchingExecutor.afterBatch(setting.threads().flushers()),
                         flushes::flushed);
         FaultReporter faults =
                 new FaultReporter(

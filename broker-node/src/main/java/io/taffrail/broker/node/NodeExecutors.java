@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
@@ -17,8 +18,9 @@ import java.util.concurrent.ScheduledExecutorService;
  * @param groups one thread, only for the coordinators of consumer groups
  * @param flushers rounds of fsync, which wait for the disk, for many logs at a time
  * @param workers tasks that need much CPU: large and compressed batches
- * @param fetchers streams from leaders; they never block
- * @param appenders appends of leaders and followers, and reads of what was just appended
+ * @param fetchers event loops for the streams from leaders and their sockets
+ * @param appenders appends of leaders and followers, and reads of what was just appended. They also
+ *     force the journal after their appends
  * @param readers reads of data that is not in memory, and decoding for consumers
  * @param blocking other tasks that wait for the disk: opening and closing logs, deleting records
  * @param uploaders uploads and deletions in the object store
@@ -34,7 +36,7 @@ public record NodeExecutors(
         ScheduledExecutorService groups,
         Executor flushers,
         Executor workers,
-        Executor fetchers,
+        List<Executor> fetchers,
         Executor appenders,
         Executor readers,
         Executor blocking,

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import com.google.common.collect.ImmutableList;
 import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.DefaultThreadFactory;
 import io.taffrail.broker.stream.BatchingExecutor;
 import io.taffrail.model.Clock;
 import java.time.Duration;
@@ -21,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Threads of a node other than gRPC's event loops.
+ * Threads of a node other than the event loops of its API server.
  *
  * <p>A task may throw an exception or an {@link Error}, such as a lack of direct memory. Scheduled
  * executors log it, and run a periodic task again at its next time. On a pool, the thread ends, and
@@ -37,6 +42,9 @@ final class NodeThreads implements AutoCloseable {
     /** The same for maintenance, which often waits for a sound disk. */
     private static final Duration UPKEEP_LOOK = Duration.ofSeconds(1);
 
+    /** Time for which stopped loops accept tasks, because their sockets are still closing. */
+    private static final long LOOP_QUIET_MS = 100;
+
     private final ScheduledExecutorService timer = scheduled("timer");
     private final ScheduledExecutorService session = scheduled("session");
     private final ScheduledExecutorService metadata = scheduled("metadata-feed");
@@ -46,8 +54,17 @@ final class NodeThreads implements AutoCloseable {
     private final ScheduledExecutorService groups = scheduled("groups");
     private final ExecutorService flushers = diskPool("flush", 16);
     private final ExecutorService workers = pool("worker", Math.max(2, CPUS));
-    private final ExecutorService fetchers = pool("fetcher", Math.max(2, CPUS));
-    private final ExecutorService appenders = diskPool("append", Math.max(2, CPUS));
+
+    /** Not the server's loops, which clients can flood and a hung file can stop (P26). */
+    private final EventLoopGroup fetchers =
+            new MultiThreadIoEventLoopGroup(
+                    Math.max(2, CPUS),
+                    new DefaultThreadFactory("fetcher", true),
+                    NioIoHandler.newFactory());
+
+    /** Has a thread more than there are processors, because one may be forcing the journal. */
+    private final ExecutorService appenders = diskPool("append", Math.max(2, CPUS) + 1);
+
     private final ExecutorService readers = diskPool("reader", Math.max(4, 2 * CPUS));
     private final ExecutorService blocking = diskPool("blocking", Math.max(8, 2 * CPUS));
 
@@ -65,7 +82,7 @@ final class NodeThreads implements AutoCloseable {
                 groups,
                 flushers,
                 workers,
-                fetchers,
+                ImmutableList.copyOf(fetchers),
                 new BatchingExecutor(appenders, timer, Clock.SYSTEM),
                 readers,
                 blocking,
@@ -212,12 +229,12 @@ final class NodeThreads implements AutoCloseable {
                         notes,
                         groups,
                         workers,
-                        fetchers,
                         appenders,
                         readers,
                         blocking,
                         flushers,
                         timer);
+        var unused = fetchers.shutdownGracefully(LOOP_QUIET_MS, 2_000, TimeUnit.MILLISECONDS);
         // A request to a store that hangs must not delay the stop, so these are not awaited.
         uploaders.shutdown();
         downloaders.shutdown();

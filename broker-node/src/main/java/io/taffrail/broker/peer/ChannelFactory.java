@@ -5,6 +5,7 @@ import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** Factory of connections to other nodes, over a real or a simulated network. */
@@ -12,6 +13,14 @@ import java.util.concurrent.TimeUnit;
 public interface ChannelFactory {
     /** Opens a new channel, which connects when first used. The caller must shut it down. */
     ManagedChannel open(HostPort address);
+
+    /**
+     * Opens a channel whose socket {@code thread} serves, if that is an event loop. Calls whose
+     * listeners run there then need no change of threads.
+     */
+    default ManagedChannel open(HostPort address, Executor thread) {
+        return open(address);
+    }
 
     /**
      * Returns a deadline for a call on these channels. It runs on the clock of their network,

@@ -2,13 +2,17 @@
 package io.taffrail.broker.peer;
 
 import io.grpc.ManagedChannel;
+import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /** Factory of connections over the network. */
@@ -36,6 +40,17 @@ public final class NettyChannelFactory implements ChannelFactory {
 
     @Override
     public ManagedChannel open(HostPort address) {
+        return builder(address).build();
+    }
+
+    @Override
+    public ManagedChannel open(HostPort address, Executor thread) {
+        return thread instanceof EventLoop loop
+                ? builder(address).eventLoopGroup(loop).channelType(NioSocketChannel.class).build()
+                : open(address);
+    }
+
+    private NettyChannelBuilder builder(HostPort address) {
         return SocketOptions.channel(address, tls)
                 .intercept(new UnsentCalls())
                 .disableRetry() // P14: gRPC must not repeat a lost write on its own
@@ -43,7 +58,6 @@ public final class NettyChannelFactory implements ChannelFactory {
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) CONNECT_TIMEOUT.toMillis())
                 .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
-                .keepAliveWithoutCalls(true)
-                .build();
+                .keepAliveWithoutCalls(true);
     }
 }

@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 
 /**
  * Connections to the brokers of the cluster. Each broker has one for each {@link Use}, so that
@@ -56,7 +58,13 @@ public final class PeerChannels implements AutoCloseable {
      * @throws IllegalStateException if the connections are closed
      */
     public ManagedChannel channel(HostPort address, Use use) {
-        return Reconnection.prepare(present(new Key(address, use)));
+        return Reconnection.prepare(present(new Key(address, use), () -> factory.open(address)));
+    }
+
+    /** Does the same for calls whose listeners run on {@code thread}, which serves a new socket. */
+    public ManagedChannel channel(HostPort address, Use use, Executor thread) {
+        return Reconnection.prepare(
+                present(new Key(address, use), () -> factory.open(address, thread)));
     }
 
     /** Returns a deadline for a call on one of these connections. */
@@ -64,11 +72,11 @@ public final class PeerChannels implements AutoCloseable {
         return factory.deadlineAfter(time);
     }
 
-    private synchronized ManagedChannel present(Key key) {
+    private synchronized ManagedChannel present(Key key, Supplier<ManagedChannel> open) {
         if (closed) {
             throw new IllegalStateException("the connections to other brokers are closed");
         }
-        return channels.computeIfAbsent(key, absent -> factory.open(absent.address()));
+        return channels.computeIfAbsent(key, absent -> open.get());
     }
 
     /**

@@ -10,6 +10,9 @@ final class InboundFlow {
     /** Limit while memory is scarce, so that a slow disk slows clients and does not evict them. */
     private static final int SCARCE_BYTES = 256 << 10;
 
+    /** Bytes that may count for longer than they wait, without ever stopping the stream. */
+    private static final int SLACK_BYTES = 64 << 10;
+
     private final int maxWaitingBytes;
     private long waitingBytes;
     private boolean stopped;
@@ -26,6 +29,11 @@ final class InboundFlow {
     /** Called when a request is in the log or was dropped. */
     void released(long bytes) {
         waitingBytes -= bytes;
+    }
+
+    /** Returns whether so little waits that its release can be put off. */
+    boolean hasSlack() {
+        return waitingBytes <= Math.min(SLACK_BYTES, maxWaitingBytes / 4);
     }
 
     /** Accepts no further requests. */

@@ -270,13 +270,22 @@ final class LeaderProduceSlot implements ProduceSlot {
         if (ticket.isDone()) {
             takeWritten(leader);
         } else {
+            // The write needs a wake-up of its own only to release memory or to begin a span.
+            boolean untilAcks = parts.flow().hasSlack() && !parts.services().traces().isOn();
             parts.whenDone(
-                    ticket,
+                    untilAcks ? ticket.thenCompose(this::afterAcks) : ticket,
                     written -> {
                         takeWritten(leader);
                         settle();
                     });
         }
+    }
+
+    /** Returns the ticket of a written request once it can be answered. On any thread. */
+    private CompletableFuture<AppendTicket> afterAcks(AppendTicket ticket) {
+        return ticket instanceof AppendTicket.Accepted accepted && !failed
+                ? accepted.acknowledged().thenApply(outcome -> ticket)
+                : CompletableFuture.completedFuture(ticket);
     }
 
     private void takeWritten(PartitionLeader leader) {
@@ -350,6 +359,9 @@ final class LeaderProduceSlot implements ProduceSlot {
             return;
         }
         failed = true;
+        if (state instanceof Open open) {
+            takeWritten(open.leader()); // so that the slot does not wait for their acks
+        }
         unanswered.clear();
         discardWaiting();
         ending = Optional.of(StatusTranslator.toStatus(failure));
@@ -396,11 +408,12 @@ final class LeaderProduceSlot implements ProduceSlot {
 
     @Override
     public void release() {
+        failed = true;
         if (state instanceof Open open) {
             open.subscription().close();
+            takeWritten(open.leader()); // or they would stay in memory until their acks
         }
         state = new Closed();
-        failed = true;
         ending = Optional.empty();
         unanswered.clear();
         discardWaiting();

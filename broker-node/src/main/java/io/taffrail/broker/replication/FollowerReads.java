@@ -58,6 +58,7 @@ final class FollowerReads implements ReadableReplica {
     private volatile long servingSubscription = NO_SUBSCRIPTION;
     private volatile long highWatermark; // of this epoch, unlike that of the log
     private volatile boolean allowedByMetadata;
+    private volatile boolean hadReader;
     private volatile int partitionCount;
     private volatile long nextReportNanos;
 
@@ -233,6 +234,15 @@ final class FollowerReads implements ReadableReplica {
 
     @Override
     public Subscription subscribe(Runnable listener) {
+        if (!hadReader) {
+            hadReader = true;
+            acknowledge.run(); // asks the leader for the marks that it has held back
+        }
         return readers.subscribe(listener);
+    }
+
+    /** Returns whether a reader has waited for records here, in this epoch. */
+    boolean hadReader() {
+        return hadReader;
     }
 }

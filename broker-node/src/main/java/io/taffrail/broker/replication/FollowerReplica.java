@@ -559,7 +559,6 @@ final class FollowerReplica implements ReplicationTarget {
                 || log.logStartOffset() != formerStart) {
             reads.wakeReaders();
         }
-        listeners.tell();
         if (firstTime) {
             onCaughtUp.run();
         }
@@ -651,7 +650,8 @@ final class FollowerReplica implements ReplicationTarget {
                 number,
                 Math.min(log.durableEndOffset(), offeredEndOffset()),
                 log.logStartOffset(),
-                log.compactedEndOffset());
+                log.compactedEndOffset(),
+                reads.hadReader());
     }
 
     @Override

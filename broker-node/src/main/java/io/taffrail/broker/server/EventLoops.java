@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * another native library.
  *
  * @param acceptor one thread that accepts connections and also runs timers
- * @param workers threads that serve the connections, twice as many as processors; each connection
+ * @param workers threads that serve the connections, one for each processor; each connection
  *     belongs to one of them
  */
 record EventLoops(EventLoopGroup acceptor, EventLoopGroup workers) implements AutoCloseable {
@@ -28,12 +28,14 @@ record EventLoops(EventLoopGroup acceptor, EventLoopGroup workers) implements Au
 
     private static final long PROBE_MS = 250;
 
+    private static final int WORKERS = Math.max(2, Runtime.getRuntime().availableProcessors());
+
     static EventLoops start() {
         return new EventLoops(
                 new MultiThreadIoEventLoopGroup(
                         1, new DefaultThreadFactory("api-accept", true), NioIoHandler.newFactory()),
                 new MultiThreadIoEventLoopGroup(
-                        0, new DefaultThreadFactory("api", true), NioIoHandler.newFactory()));
+                        WORKERS, new DefaultThreadFactory("api", true), NioIoHandler.newFactory()));
     }
 
     ScheduledExecutorService timer() {

@@ -3,6 +3,8 @@ package io.taffrail.broker.stream;
 
 import io.taffrail.model.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,17 +19,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * Executor for short tasks that may hang on a disk, such as appends. A thread runs the tasks that
  * wait as one batch, whose {@link HandOvers} it does together. If a task of the batch hangs, the
- * timer does those of the tasks before it, and other threads run the tasks behind it. Thread-safe.
+ * timer does those of the tasks before it, and starts another thread for the tasks behind it.
+ * Thread-safe.
  */
 public final class BatchingExecutor implements Executor {
     /** Time after which no more tasks join a batch. */
     private static final Duration BATCH = Duration.ofMillis(1);
 
-    /** Longest time that a task which hangs keeps back the hand-overs of others. */
+    /** Longest time that a task which hangs keeps back other tasks and their hand-overs. */
     private static final Duration PATIENCE = Duration.ofMillis(20);
 
     /** Reads for each other task while both wait. They take about as long as one append. */
     private static final int READS_PER_TASK = 4;
+
+    /** Place for the task that follows this thread's batch. Absent outside of a batch. */
+    private static final ThreadLocal<List<Runnable>> SEQUEL = new ThreadLocal<>();
 
     private record Read(Runnable task) implements Runnable {
         @Override
@@ -43,7 +49,10 @@ public final class BatchingExecutor implements Executor {
     private final Queue<Runnable> reads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger taken = new AtomicInteger();
     private final Set<HandOvers> running = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean starting = new AtomicBoolean(); // a batch waits for its thread
     private final AtomicBoolean watched = new AtomicBoolean();
+    private volatile boolean ranSinceLook;
+    private volatile boolean behind; // tasks waited at the last look, or at the end of a batch
 
     public BatchingExecutor(Executor threads, ScheduledExecutorService timer, Clock clock) {
         this.threads = threads;
@@ -60,16 +69,44 @@ public final class BatchingExecutor implements Executor {
         return task -> appenders.execute(new Read(task));
     }
 
+    /**
+     * Returns an executor for long tasks that a batch causes, such as an fsync. The batch's own
+     * thread runs the first one after its hand-overs, which saves a wake-up. All others go to
+     * {@code threads}. Each runs {@linkplain HandOvers#together together}.
+     */
+    public static Executor afterBatch(Executor threads) {
+        return task ->
+                HandOvers.submit(
+                        () -> {
+                            Runnable whole = () -> HandOvers.together(task);
+                            List<Runnable> sequel = SEQUEL.get();
+                            if (sequel != null && sequel.isEmpty()) {
+                                sequel.add(whole);
+                            } else {
+                                threads.execute(whole);
+                            }
+                        });
+    }
+
     @Override
     public void execute(Runnable task) {
         (task instanceof Read ? reads : waiting).add(task);
         HandOvers.submit(this::start);
     }
 
-    /** Starts a batch for each task, because the task before it may hang. Most find no work. */
+    private boolean hasWork() {
+        return !waiting.isEmpty() || !reads.isEmpty();
+    }
+
+    /** Starts a batch for the tasks that wait, unless one is about to begin. */
     private void start() {
-        if (!waiting.isEmpty() || !reads.isEmpty()) {
-            threads.execute(this::runBatch);
+        if (hasWork() && starting.compareAndSet(false, true)) {
+            try {
+                threads.execute(this::runBatch);
+            } catch (RuntimeException | Error e) {
+                starting.set(false);
+                throw e;
+            }
         }
     }
 
@@ -80,18 +117,33 @@ public final class BatchingExecutor implements Executor {
     }
 
     private void runBatch() {
+        starting.set(false);
         Runnable first = poll();
         if (first == null) {
             return;
         }
+        if (behind) {
+            startUnlessStopped(); // so a backlog gets one more thread with each batch
+        }
+        List<Runnable> sequel = new ArrayList<>(1);
         HandOvers handOvers = new HandOvers();
         running.add(handOvers);
+        ranSinceLook = true;
+        SEQUEL.set(sequel);
         try {
             watch();
             handOvers.collectDuring(() -> runFrom(first));
         } finally {
+            SEQUEL.set(null);
             running.remove(handOvers);
+            behind = hasWork();
+            startUnlessStopped();
+            sequel.forEach(Runnable::run);
         }
+    }
+
+    private void startUnlessStopped() {
+        HandOvers.run(this::start);
     }
 
     private void runFrom(Runnable first) {
@@ -104,7 +156,7 @@ public final class BatchingExecutor implements Executor {
     }
 
     private void watch() {
-        if (watched.compareAndSet(false, true)) {
+        if (!watched.get() && watched.compareAndSet(false, true)) {
             try {
                 var unused = timer.schedule(this::look, PATIENCE.toNanos(), TimeUnit.NANOSECONDS);
             } catch (RejectedExecutionException e) {
@@ -113,10 +165,15 @@ public final class BatchingExecutor implements Executor {
         }
     }
 
+    /** Keeps looking while there is work, because a batch that starts the watch wakes the timer. */
     private void look() {
+        boolean active = ranSinceLook;
+        ranSinceLook = false;
         watched.set(false);
         running.forEach(HandOvers::release);
-        if (!running.isEmpty()) {
+        behind = hasWork(); // further tasks may hang
+        startUnlessStopped();
+        if (active || !running.isEmpty()) {
             watch();
         }
     }

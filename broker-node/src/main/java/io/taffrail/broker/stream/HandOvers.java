@@ -3,7 +3,6 @@ package io.taffrail.broker.stream;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -35,14 +34,6 @@ public final class HandOvers {
         }
     }
 
-    /**
-     * Returns an executor that hands its tasks to {@code threads} with the caller's other
-     * hand-overs, and runs each of them {@link #together}.
-     */
-    public static Executor around(Executor threads) {
-        return task -> submit(() -> threads.execute(() -> together(task)));
-    }
-
     private synchronized void add(Runnable handOver) {
         collected.add(handOver);
     }
@@ -59,17 +50,20 @@ public final class HandOvers {
 
     /** Runs the hand-overs that were collected so far. From any thread. */
     void release() {
-        for (Runnable handOver : takeAll()) {
-            try {
-                handOver.run();
-            } catch (RejectedExecutionException e) {
-                // The node stops, and the calls that wait for this task end with it.
-            } catch (RuntimeException | Error e) {
-                // For example, no thread could be started. The owner of the task believes that it
-                // runs, so this ends the node, like a task that fails.
-                Thread thread = Thread.currentThread();
-                thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
-            }
+        takeAll().forEach(HandOvers::run);
+    }
+
+    /** Runs a hand-over whose failure no caller can handle. */
+    static void run(Runnable handOver) {
+        try {
+            handOver.run();
+        } catch (RejectedExecutionException e) {
+            // The node stops, and the calls that wait for this task end with it.
+        } catch (RuntimeException | Error e) {
+            // For example, no thread could be started. The owner of the task believes that it
+            // runs, so this ends the node, like a task that fails.
+            Thread thread = Thread.currentThread();
+            thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
         }
     }
 

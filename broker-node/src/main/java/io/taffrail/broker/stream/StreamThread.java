@@ -79,6 +79,11 @@ public final class StreamThread implements Executor {
         }
     }
 
+    /** Queues the task without waking the thread, so it waits for a later one. From any thread. */
+    public void executeBeforeNext(Runnable task) {
+        tasks.add(task);
+    }
+
     private void schedule() {
         if (tasks.isEmpty() || !scheduled.compareAndSet(false, true)) {
             return;

@@ -111,6 +111,11 @@ public final class OtlpTraces implements RequestTraces {
     }
 
     @Override
+    public boolean isOn() {
+        return true;
+    }
+
+    @Override
     public void appended(
             TraceContext trace, long beganNanos, TopicPartition partition, AppendTicket ticket) {
         Span append = start("append", trace, beganNanos, partition);

@@ -14,6 +14,11 @@ public interface RequestTraces extends AutoCloseable {
     /** Records nothing. */
     RequestTraces OFF = new RequestTraces() {};
 
+    /** Returns whether any request may get spans. */
+    default boolean isOn() {
+        return false;
+    }
+
     /** Called when the log has accepted or refused the records of a request. */
     default void appended(
             TraceContext trace, long beganNanos, TopicPartition partition, AppendTicket ticket) {}

@@ -10,6 +10,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.StopMode;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,6 +88,23 @@ class DivergenceScenarioTest {
         assertThat(script.deliver(2, late)).isEqualTo(ReplicationTarget.Next.FOLLOW);
         script.replicate(2);
         assertThat(values(script, 2)).containsExactly("a", "x", "y");
+    }
+
+    /** P27: these two facts decide whether a follower gets each high watermark at once. */
+    @Test
+    void p27BothSidesKnowWhenMarksAreUrgent() throws IOException {
+        ReplicationScript script = new ReplicationScript(3);
+        script.elect(1, 1, 2, 3);
+        script.replicate(2, 3);
+        assertThat(script.subscription(2).outlastsLeader()).isTrue();
+        script.isr(1, 2);
+        assertThat(script.subscription(2).outlastsLeader()).isFalse();
+
+        FollowerReplica follower = (FollowerReplica) script.broker(2).target();
+        List<Boolean> announced = new ArrayList<>(List.of(follower.vouched().hasReaders()));
+        var unused = follower.subscribe(() -> announced.add(follower.vouched().hasReaders()));
+        follower.reads().subscribe(() -> {}).close();
+        assertThat(announced).containsExactly(false, true);
     }
 
     /** P12: every epoch ends every subscription, even with the same leader. */

@@ -6,12 +6,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.model.Clock;
 import io.taffrail.testsupport.SimulatedClock;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
@@ -58,7 +59,7 @@ class BatchingExecutorTest {
     @Test
     void aTaskThatCannotBeStartedIsReportedAsOneThatFailed() throws InterruptedException {
         Executor full =
-                HandOvers.around(
+                BatchingExecutor.afterBatch(
                         task -> {
                             throw new OutOfMemoryError("unable to create native thread");
                         });
@@ -83,19 +84,67 @@ class BatchingExecutorTest {
 
     @Test
     void aTaskThatHangsDelaysNeitherThoseBeforeItNorThoseBehindIt() throws InterruptedException {
-        List<Runnable> batches = new ArrayList<>();
+        BlockingQueue<Runnable> batches = new LinkedBlockingQueue<>();
         BatchingExecutor executor = new BatchingExecutor(batches::add, timer, standing);
         Semaphore hang = new Semaphore(0);
         executor.execute(task("before"));
         executor.execute(hang::acquireUninterruptibly);
         executor.execute(task("behind"));
+        assertThat(batches).as("threads that three tasks wake").hasSize(1);
 
-        threads.execute(batches.remove(0));
+        threads.execute(batches.take());
         Eventually.until(
                 "the hand-over of the first task",
                 () -> events.contains("after before") && hang.hasQueuedThreads());
-        batches.forEach(threads::execute);
+        threads.execute(batches.take());
         Eventually.until("the hand-over of the last task", () -> events.contains("after behind"));
+        hang.release();
+    }
+
+    @Test
+    void theThreadOfABatchRunsItsFirstLongTaskAfterTheHandOvers() {
+        timer.shutdown();
+        BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
+        Executor forcing = BatchingExecutor.afterBatch(task -> events.add("pool"));
+
+        executor.execute(
+                () -> {
+                    forcing.execute(task("fsync"));
+                    task("append").run();
+                    forcing.execute(task("second"));
+                });
+
+        assertThat(events)
+                .containsExactly("append", "after append", "pool", "fsync", "after fsync");
+    }
+
+    @Test
+    void aLongTaskGoesToItsPoolIfALaterTaskOfTheBatchHangs() throws InterruptedException {
+        BatchingExecutor executor = new BatchingExecutor(threads, timer, standing);
+        Executor forcing = BatchingExecutor.afterBatch(threads);
+        Semaphore hang = new Semaphore(0);
+
+        executor.execute(
+                () -> {
+                    forcing.execute(task("fsync"));
+                    hang.acquireUninterruptibly();
+                });
+
+        Eventually.until("the fsync", () -> events.contains("after fsync"));
+        hang.release();
+    }
+
+    @Test
+    void aLongTaskThatHangsDelaysNoOtherTask() throws InterruptedException {
+        BatchingExecutor executor = new BatchingExecutor(threads, timer, standing);
+        Semaphore hang = new Semaphore(0);
+        executor.execute(
+                () -> BatchingExecutor.afterBatch(threads).execute(hang::acquireUninterruptibly));
+        Eventually.until("the fsync hangs", hang::hasQueuedThreads);
+
+        executor.execute(task("append"));
+
+        Eventually.until("the append", () -> events.contains("after append"));
         hang.release();
     }
 

@@ -232,7 +232,7 @@ public final class SimBroker extends SimNode {
                 process.executor("groups"),
                 stall.delaying(process.slowExecutor("flush", SLOWEST_FSYNC)),
                 process.executor("worker"),
-                process.executor("fetcher"),
+                List.of(process.executor("fetcher")),
                 process.executor("append"),
                 process.executor("reader"),
                 Runnable::run, // the only thread of the simulation must not wait for another

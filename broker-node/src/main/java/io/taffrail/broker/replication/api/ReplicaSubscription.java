@@ -44,6 +44,9 @@ public interface ReplicaSubscription {
     /** Returns the leader's present marks. */
     ReplicaMarks marks();
 
+    /** Returns whether the ISR would still have its minimum size without this leader. */
+    boolean outlastsLeader();
+
     /**
      * Handles an acknowledgement of the follower.
      *

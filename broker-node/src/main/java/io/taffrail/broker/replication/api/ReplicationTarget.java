@@ -92,7 +92,10 @@ public interface ReplicationTarget {
      */
     OptionalLong badEntryOffset();
 
-    /** Takes over the leader's marks. May block if the leader's log start is above this log's. */
+    /**
+     * Takes over the leader's marks. May block if the leader's log start is above this log's. Calls
+     * no listener, so the caller must look at {@link #vouched} and {@link #isInSync} afterwards.
+     */
     void marks(long subscription, ReplicaMarks marks);
 
     /**
@@ -113,8 +116,14 @@ public interface ReplicationTarget {
      * @param offset exclusive end of the durable log
      * @param logStartOffset durable log start offset
      * @param compactedOffset exclusive end of what the replica has compacted
+     * @param hasReaders whether consumers read here, who need each high watermark at once (P27)
      */
-    record Vouched(long subscription, long offset, long logStartOffset, long compactedOffset) {}
+    record Vouched(
+            long subscription,
+            long offset,
+            long logStartOffset,
+            long compactedOffset,
+            boolean hasReaders) {}
 
     /** Returns what this replica can acknowledge now. May be called during an append. */
     Vouched vouched();

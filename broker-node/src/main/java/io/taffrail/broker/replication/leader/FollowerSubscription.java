@@ -72,6 +72,11 @@ final class FollowerSubscription implements ReplicaSubscription {
     }
 
     @Override
+    public boolean outlastsLeader() {
+        return leader.outlastsLeader();
+    }
+
+    @Override
     public void acknowledged(long offset, long logStartOffset, long compactedOffset) {
         leader.acknowledged(
                 new FollowerAck(

@@ -160,6 +160,10 @@ final class LeaderFollowers implements ReplicationSource {
         return progress.holds(open);
     }
 
+    boolean outlastsLeader() {
+        return progress.is(state -> state.inSync() > state.required());
+    }
+
     void acknowledged(FollowerAck ack) {
         progress.acknowledged(ack);
         onAcknowledged.run();

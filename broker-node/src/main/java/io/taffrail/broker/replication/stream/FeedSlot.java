@@ -173,6 +173,9 @@ final class FeedSlot implements SlotPump.Slot {
 
     void acknowledged(SubscriptionAck ack) {
         if (source != null) {
+            if (lastAck.getWithoutReaders() && !ack.getWithoutReaders()) {
+                feed.pump().enqueue(this); // the first reader waits for the marks
+            }
             lastAck = ack;
             onBusy.accept(this); // the follower learns from the next marks that it has caught up
             source.acknowledged(
@@ -256,9 +259,24 @@ final class FeedSlot implements SlotPump.Slot {
             read();
         }
         // A run that is being read carries the marks.
-        if (!ended && !reading && !source.marks().equals(sentMarks)) {
+        if (!ended && !reading && hasUrgentMarks()) {
             feed.marks().enqueue(this);
         }
+    }
+
+    /** Returns whether the marks have changed in a way that cannot wait for the next tick (P27). */
+    private boolean hasUrgentMarks() {
+        ReplicaMarks marks = source.marks();
+        if (marks.equals(sentMarks)) {
+            return false;
+        }
+        // A successor below the min ISR cannot raise its high watermark, and serves nothing
+        // unless that is at its log end (P13).
+        return sentMarks == null
+                || !lastAck.getWithoutReaders()
+                || !source.outlastsLeader()
+                || marks.logStartOffset() != sentMarks.logStartOffset()
+                || marks.highWatermark().isPresent() != sentMarks.highWatermark().isPresent();
     }
 
     private void read() {

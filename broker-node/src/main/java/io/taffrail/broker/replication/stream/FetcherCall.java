@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 
@@ -98,12 +99,14 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     }
 
     private void take(ReplicaPush push) {
-        fetcher.slot(push.header().getSlot())
-                .ifPresentOrElse(
-                        slot -> slot.take(this, push), () -> consumed(push.entries().remaining()));
+        Optional<FetcherSlot> addressed = fetcher.slot(push.header().getSlot());
+        addressed.ifPresentOrElse(
+                slot -> slot.add(this, push), () -> consumed(push.entries().remaining()));
         for (ReplicaMarks marks : push.header().getMarksList()) {
             fetcher.slot(marks.getSlot()).ifPresent(slot -> slot.take(marks));
         }
+        addressed.ifPresent(
+                FetcherSlot::takeInbox); // last, so that a run and its marks are one step
     }
 
     @Override

@@ -2,6 +2,7 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.model.Clock;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -10,7 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * Services of the broker that the follower's side of replication uses.
  *
  * @param follower identity of this broker
- * @param streams threads that never wait for the disk. Each stream uses one at a time
+ * @param loops threads that never wait for the disk. Each stream and its socket stay on one
  * @param appenders threads that write to logs. Each replica uses one at a time
  * @param blocking threads that wait for the disk: for truncation, restarts and moves of the log
  *     start
@@ -21,9 +22,15 @@ public record FetcherEnvironment(
         FollowerIdentity follower,
         LeaderChannels leaders,
         CatchUpThrottle throttle,
-        Executor streams,
+        List<Executor> loops,
         Executor appenders,
         Executor blocking,
         ScheduledExecutorService timer,
         Clock clock,
-        Random random) {}
+        Random random) {
+    /** Returns the thread of a stream. A leader's two streams get different ones. */
+    Executor loopOf(int leaderId, Traffic traffic) {
+        return loops.get(
+                Math.floorMod(leaderId + (traffic == Traffic.IN_SYNC ? 0 : 1), loops.size()));
+    }
+}

@@ -60,6 +60,9 @@ final class FetcherSlot {
     /** Size from which no more runs join a step. A step that hangs keeps their credit. */
     private static final int STEP_BYTES = 256 << 10;
 
+    /** Size up to which the credit of a step can wait until its entries are durable. */
+    private static final int SMALL_STEP_BYTES = 16 << 10;
+
     /** Message from the leader. */
     private sealed interface Message {}
 
@@ -94,6 +97,7 @@ final class FetcherSlot {
     private Optional<Vouched> acknowledged = Optional.empty();
 
     private boolean working; // a step runs on another thread
+    private volatile boolean awaited; // a message waits for that step
     private long workingSinceNanos;
     private final Queue<Message> inbox = new ArrayDeque<>();
     private boolean moving; // to the other stream, after the step in progress
@@ -271,8 +275,8 @@ final class FetcherSlot {
                 && ofSubscription == subscription;
     }
 
-    /** Handles a response or a run of entries. Its bytes are consumed afterwards. */
-    void take(FetcherCall call, ReplicaPush push) {
+    /** Keeps a response or a run of entries for {@link #takeInbox}, which consumes its bytes. */
+    void add(FetcherCall call, ReplicaPush push) {
         // A new log start goes first, because a full disk refuses the run and all that follows it.
         for (ReplicaMarks marks : push.header().getMarksList()) {
             if (push.entries().hasRemaining() && movesLogStart(new Marked(marks))) {
@@ -280,7 +284,6 @@ final class FetcherSlot {
             }
         }
         inbox.add(new Pushed(call, push, push.entries().remaining()));
-        takeInbox();
     }
 
     void take(ReplicaMarks marks) {
@@ -289,13 +292,14 @@ final class FetcherSlot {
     }
 
     /** Handles messages in their order, until one has to wait for the step in progress. */
-    private void takeInbox() {
+    void takeInbox() {
         resume();
         while (!inbox.isEmpty()) {
             Message next = inbox.element();
             if (!isCurrent(next)) {
                 consume(inbox.remove());
             } else if (working) {
+                awaited = true;
                 return;
             } else if (next instanceof Marked marked) {
                 inbox.remove();
@@ -374,6 +378,7 @@ final class FetcherSlot {
         work(
                 fetcher.environment().appenders(),
                 () -> handOn(batch),
+                bytes <= SMALL_STEP_BYTES,
                 next -> {
                     batch.forEach(FetcherSlot::consume);
                     if (next == Next.FOLLOW) {
@@ -395,6 +400,7 @@ final class FetcherSlot {
             elsewhere(step);
         } else {
             proceed(guarded(step));
+            acknowledge();
         }
     }
 
@@ -443,16 +449,27 @@ final class FetcherSlot {
     }
 
     private void elsewhere(Supplier<Next> step) {
-        work(fetcher.environment().blocking(), step, this::worked);
+        work(fetcher.environment().blocking(), step, false, this::worked);
     }
 
-    private void work(Executor threads, Supplier<Next> step, Consumer<Next> then) {
+    /**
+     * Runs a step on other threads, and {@code then} on the fetcher's.
+     *
+     * @param small whether the step is a small append. Its end wakes the fetcher's thread only if a
+     *     message waits for it, because the fsync will wake that thread soon
+     */
+    private void work(Executor threads, Supplier<Next> step, boolean small, Consumer<Next> then) {
         working = true;
+        awaited = false;
         workingSinceNanos = fetcher.nanoTime();
         threads.execute(
                 () -> {
                     Next next = guarded(step);
-                    fetcher.later(() -> then.accept(next));
+                    // Queue first. A message that arrives after the check below finds this task.
+                    fetcher.beforeNext(() -> then.accept(next));
+                    if (!small || next != Next.FOLLOW || awaited) {
+                        fetcher.later(() -> {});
+                    }
                 });
     }
 

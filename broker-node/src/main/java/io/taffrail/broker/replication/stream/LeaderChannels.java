@@ -6,6 +6,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 
 /** Connections to the leaders. */
 @FunctionalInterface
@@ -13,15 +14,17 @@ public interface LeaderChannels {
     /**
      * Returns a channel, which may not be connected yet, or empty if the broker's address is
      * unknown.
+     *
+     * @param thread runs the caller's stream
      */
-    Optional<Channel> find(int brokerId, Traffic traffic);
+    Optional<Channel> find(int brokerId, Traffic traffic, Executor thread);
 
     /** Returns channels to the addresses in the metadata. */
     static LeaderChannels of(ClusterView cluster, PeerChannels peers) {
-        return (brokerId, traffic) ->
+        return (brokerId, traffic, thread) ->
                 cluster.image()
                         .broker(brokerId)
                         .flatMap(BrokerEntry::apiAddress)
-                        .map(address -> peers.channel(address, traffic.use()));
+                        .map(address -> peers.channel(address, traffic.use(), thread));
     }
 }

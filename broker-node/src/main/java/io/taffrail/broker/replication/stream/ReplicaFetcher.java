@@ -61,7 +61,7 @@ final class ReplicaFetcher {
         this.owner = owner;
         this.leaderId = leaderId;
         this.traffic = traffic;
-        this.thread = StreamThread.on(environment.streams());
+        this.thread = StreamThread.on(environment.loopOf(leaderId, traffic));
     }
 
     int leaderId() {
@@ -102,6 +102,11 @@ final class ReplicaFetcher {
     /** Runs the task on the fetcher's thread. From any thread. */
     void later(Runnable task) {
         thread.execute(task);
+    }
+
+    /** Runs the task before the next one, at the latest at the next tick. From any thread. */
+    void beforeNext(Runnable task) {
+        thread.executeBeforeNext(task);
     }
 
     // Replicas
@@ -172,7 +177,7 @@ final class ReplicaFetcher {
             call =
                     environment
                             .leaders()
-                            .find(leaderId, traffic)
+                            .find(leaderId, traffic, environment.loopOf(leaderId, traffic))
                             .map(channel -> FetcherCall.start(this, channel));
         } catch (Throwable e) {
             LOG.error("cannot open a replication stream from broker {}; trying again", leaderId, e);

@@ -10,7 +10,8 @@ import java.util.List;
 
 /**
  * Parser of messages from leaders. Does not decode entries, because the log checks them when it
- * appends them.
+ * appends them. Parts are views: a replica whose log hangs keeps only those of its step, and drops
+ * the others after a second.
  */
 final class ReplicaPushMarshaller implements MethodDescriptor.Marshaller<ReplicaPush> {
     @Override
@@ -22,7 +23,7 @@ final class ReplicaPushMarshaller implements MethodDescriptor.Marshaller<Replica
         return new ReplicaPush(
                 ReplicateResponse.getDefaultInstance(),
                 ByteBuffer.allocate(0),
-                message.parts().stream().map(ReplicaPushMarshaller::single).toList());
+                message.partViews().stream().map(ReplicaPushMarshaller::single).toList());
     }
 
     private static ReplicaPush single(ReceivedMessage message) {

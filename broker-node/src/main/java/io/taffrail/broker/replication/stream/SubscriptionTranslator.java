@@ -73,6 +73,7 @@ final class SubscriptionTranslator {
                 .setLogStartOffset(vouched.logStartOffset())
                 .setCompactedOffset(vouched.compactedOffset())
                 .setServedBytes(servedBytes)
+                .setWithoutReaders(!vouched.hasReaders())
                 .build();
     }
 

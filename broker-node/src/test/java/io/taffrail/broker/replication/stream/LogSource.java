@@ -29,6 +29,7 @@ import java.util.concurrent.ForkJoinPool;
  */
 final class LogSource implements ReplicationSource {
     private final PartitionLog log;
+    private volatile boolean outlastsLeader = true;
     private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -170,6 +171,12 @@ final class LogSource implements ReplicationSource {
         return () -> listeners.remove(own);
     }
 
+    /** Behaves like a leader whose ISR has only its minimum size. */
+    void shrinkToMinIsr() {
+        outlastsLeader = false;
+        tell();
+    }
+
     private final class OneSubscription implements ReplicaSubscription {
         private final long number;
 
@@ -224,6 +231,11 @@ final class LogSource implements ReplicationSource {
                 log.advanceHighWatermark(offset);
                 tell();
             }
+        }
+
+        @Override
+        public boolean outlastsLeader() {
+            return outlastsLeader;
         }
 
         @Override

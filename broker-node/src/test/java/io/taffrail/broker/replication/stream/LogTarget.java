@@ -52,6 +52,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
     private volatile boolean over;
     private volatile boolean inSync = true;
     private volatile boolean full;
+    private volatile boolean hasReaders = true;
     private final AtomicReference<Error> appendError = new AtomicReference<>();
     private volatile OptionalLong badEntryOffset = OptionalLong.empty();
     private final AtomicInteger cuts = new AtomicInteger();
@@ -263,9 +264,15 @@ final class LogTarget implements ReplicationTarget, LogListener {
                         });
     }
 
+    void setHasReaders(boolean value) {
+        hasReaders = value;
+        listeners.forEach(Runnable::run);
+    }
+
     @Override
     public Vouched vouched() {
-        return new Vouched(subscription, log.durableEndOffset(), log.logStartOffset(), 0);
+        return new Vouched(
+                subscription, log.durableEndOffset(), log.logStartOffset(), 0, hasReaders);
     }
 
     @Override

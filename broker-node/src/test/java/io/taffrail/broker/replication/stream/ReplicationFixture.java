@@ -90,9 +90,9 @@ final class ReplicationFixture implements AutoCloseable {
                         new FetcherEnvironment(
                                 new FollowerIdentity(
                                         FOLLOWER, cluster::clusterId, () -> FOLLOWER_EPOCH),
-                                this::channel,
+                                (brokerId, traffic, thread) -> channel(brokerId, traffic),
                                 throttle,
-                                threads,
+                                List.of(threads),
                                 threads,
                                 threads,
                                 timer,
@@ -100,6 +100,11 @@ final class ReplicationFixture implements AutoCloseable {
                                 new Random(7)),
                         limits);
         startServer();
+    }
+
+    /** Stops the ticks of both sides for good, so that nothing is sent or done for their sake. */
+    void stopTicks() {
+        timer.shutdown();
     }
 
     void startServer() {

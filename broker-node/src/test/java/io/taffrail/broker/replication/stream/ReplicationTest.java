@@ -67,6 +67,77 @@ class ReplicationTest {
     }
 
     @Test
+    void aFollowerWithoutReadersLearnsOfACommitAtTheNextTick() {
+        LogSource source = fixture.lead(partition(0));
+        LogTarget target = fixture.follow(partition(0));
+        target.setHasReaders(false);
+
+        source.append(100, 0);
+
+        await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
+    }
+
+    @Test
+    void aCommitCostsNoMessageUntilTheFollowerHasAReader() {
+        LogSource source = fixture.lead(partition(0));
+        LogTarget target = fixture.follow(partition(0));
+        target.setHasReaders(false);
+        source.append(100, 0);
+        await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
+        fixture.stopTicks();
+
+        int before = target.marks().size();
+        for (int i = 1; i <= 20; i++) {
+            source.append(100, i);
+            awaitAcknowledged(source);
+        }
+        // Each run has marks. The last tick may have been in progress.
+        assertThat(target.marks().size() - before).isLessThanOrEqualTo(20 + 1);
+        assertThat(target.log().highWatermark()).isLessThan(21);
+
+        target.setHasReaders(true);
+        await("the first reader gets the marks", () -> target.log().highWatermark() == 21);
+        source.append(100, 21);
+        await("it gets the next ones too", () -> target.log().highWatermark() == 22);
+    }
+
+    @Test
+    void aFollowerLearnsOfEachCommitAtOnceIfItCouldNotCommitWithoutTheLeader() {
+        LogSource source = fixture.lead(partition(0));
+        LogTarget target = fixture.follow(partition(0));
+        target.setHasReaders(false);
+        source.append(100, 0);
+        await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
+        fixture.stopTicks();
+        source.append(100, 1);
+        awaitAcknowledged(source);
+
+        source.shrinkToMinIsr();
+
+        await("the marks that were held back", () -> target.log().highWatermark() == 2);
+        source.append(100, 2);
+        await("the next marks", () -> target.log().highWatermark() == 3);
+    }
+
+    @Test
+    void smallAppendsThatOverlapNeedNoTick() {
+        LogSource source = fixture.lead(partition(0));
+        LogTarget target = fixture.follow(partition(0));
+        source.append(100, 0);
+        awaitAcknowledged(source);
+        fixture.stopTicks();
+
+        for (int i = 1; i < 300; i++) {
+            source.append(100, i);
+            if (i % 3 == 0) {
+                awaitAcknowledged(source);
+            }
+        }
+
+        awaitEqual(source, target);
+    }
+
+    @Test
     void carriesEntriesThatAreLargerThanARunWithoutACopy() {
         LogSource source = fixture.lead(partition(0));
         source.append(5 << 20, 1);
