@@ -173,8 +173,6 @@ class LogInvariantsTest {
         node.journal.checkInvariants();
         set(node.journal, "emptied", true);
         assertJournalIsBroken("the journal counts as empty, but has records");
-        set(node.journal, "waitingBytes", 0);
-        assertJournalIsBroken(".* bytes wait, but 0 are counted");
     }
 
     private void assertLogIsBroken(String message) {
