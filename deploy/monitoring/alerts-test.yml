@@ -375,6 +375,20 @@ tests:
           - labels: ALERTS{alertname="TaffrailQueueRecordsExpired", alertstate="firing", severity="critical", queue="mail"}
             value: 1
 
+  - name: a stopped group loses records, and another one commits just after a trim
+    interval: 1m
+    input_series:
+      - series: taffrail_group_expired_records{instance="n1:9652", group="stopped"}
+        values: 0 20x9
+      - series: taffrail_group_expired_records{instance="n1:9652", group="running"}
+        values: 0x6 3 0x3
+    promql_expr_test:
+      - expr: ALERTS{alertname="TaffrailGroupRecordsExpired", alertstate="firing"}
+        eval_time: 7m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailGroupRecordsExpired", alertstate="firing", severity="warning", group="stopped"}
+            value: 1
+
   - name: uploads stop on one broker, and catch up on another
     interval: 1m
     input_series:

@@ -295,6 +295,18 @@ groups:
             Run `taffrail queue describe QUEUE`. Start or repair its workers.
           manual: docs/operate/alerts.md#taffrailqueuewithoutworkers
 
+      - alert: TaffrailGroupRecordsExpired
+        expr: max without (instance, pod) (taffrail_group_expired_records) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Records were deleted before the consumer group {{ $labels.group }} read them.
+          description: The group will skip them, and its lag does not count them.
+          runbook: >-
+            Run `taffrail group describe GROUP`. Start its consumers and raise the retention, or delete the group if nobody uses it.
+          manual: docs/operate/alerts.md#taffrailgrouprecordsexpired
+
       - alert: TaffrailQueueNearRetention
         expr: >-
           max without (instance, pod) (taffrail_queue_retention_used_ratio) > 0.5

@@ -60,6 +60,11 @@ final class GroupMetrics implements MultiCollector {
                         GroupMemory.Part::limitBytes),
                 new GaugeSnapshot(
                         new MetricMetadata(
+                                "taffrail_group_expired_records",
+                                "Offsets that were deleted before the consumer group read them, until it continues"),
+                        latest.expired().stream().map(GroupMetrics::expiredPoint).toList()),
+                new GaugeSnapshot(
+                        new MetricMetadata(
                                 "taffrail_group_lag_records",
                                 "Committed records of the partition that the consumer group has not"
                                         + " processed yet"),
@@ -77,6 +82,11 @@ final class GroupMetrics implements MultiCollector {
                             null));
         }
         return new GaugeSnapshot(new MetricMetadata(name, help), points);
+    }
+
+    private static GaugeDataPointSnapshot expiredPoint(GroupFigures.Expired expired) {
+        return new GaugeDataPointSnapshot(
+                expired.records(), Labels.of("group", expired.groupId()), null);
     }
 
     private static GaugeDataPointSnapshot point(GroupFigures.Lag lag) {

@@ -453,8 +453,17 @@ class GroupServiceTest {
                         commit(GroupPosition.newBuilder().setTopic(TOPIC).build(), 2),
                         Optional.empty()));
         awaitLag(8, 10);
+        assertThat(service.figures().latest().expired())
+                .containsExactly(new GroupFigures.Expired(GROUP, 0));
         logs.start = 6;
         awaitLag(4, 4);
+        Eventually.until(
+                "offsets 2 to 5 count as expired, and none of the partition without a position",
+                () ->
+                        service.figures()
+                                .latest()
+                                .expired()
+                                .equals(List.of(new GroupFigures.Expired(GROUP, 4))));
         logs.compacted = 4;
         awaitLag(0, 0);
     }

@@ -6,7 +6,9 @@ import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.GroupDescription;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
@@ -22,7 +24,8 @@ import picocli.CommandLine.Parameters;
         description = {
             "Show the members of a consumer group and its progress in each partition.",
             "OFFSET is the next record that the group will process. LAG is the number of records"
-                    + " from there to the end, without those that retention or trimming deleted."
+                    + " from there to the end, without those that retention or trimming deleted,"
+                    + " which a warning names."
                     + " LAG TIME is the age of the first of them. Both"
                     + " are ? if the partition's leader does not answer."
                     + " Where the group has no position yet, OFFSET is - and all records count."
@@ -53,11 +56,16 @@ final class DescribeCommand implements Callable<Integer> {
     }
 
     private void describe(String groupId) throws IOException {
-        Reply<GroupDescription> group = connection.ask(admin -> admin.groups().describe(groupId));
-        if (output.json()) {
-            ProtoJson.print(streams.out(), group);
-        } else {
-            GroupTables.write(group.value(), streams.out());
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            Reply<GroupDescription> group = TaffrailClient.await(admin.groups().describe(groupId));
+            if (output.json()) {
+                ProtoJson.print(streams.out(), group);
+            } else {
+                GroupTables.write(group.value(), streams.out());
+            }
+            streams.out().flush();
+            ExpiredRecords.warnings(admin, group.value()).join().forEach(streams.err()::println);
         }
     }
 }

@@ -13,14 +13,19 @@ import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.cli.records.StartOption;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.ResetPosition;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
+import io.taffrail.model.LogError;
+import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -109,8 +114,27 @@ final class ResetCommand implements Callable<Integer> {
                         ? GroupReset.to(groupId, target.to)
                         : GroupReset.by(groupId, target.by);
         GroupReset asked = reset.withTopic(topic, partitions).withValidateOnly(dryRun);
-        show(connection.ask(admin -> admin.groups().reset(asked)));
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            boolean creates = !topic.isEmpty() && isUnknown(admin);
+            show(TaffrailClient.await(admin.groups().reset(asked)));
+            if (creates) {
+                streams.err()
+                        .printf(
+                                "there was no group %s, so this %s it. 'taffrail group list' shows all groups%n",
+                                PlainText.line(groupId), dryRun ? "would create" : "has created");
+            }
+        }
         return ExitCode.OK;
+    }
+
+    private boolean isUnknown(RemoteAdmin admin) {
+        try {
+            TaffrailClient.await(admin.groups().describe(groupId));
+            return false;
+        } catch (TaffrailException e) { // the reset reports other failures, if they concern it
+            return e.reason().equals(Optional.of(LogError.UNKNOWN_GROUP));
+        }
     }
 
     /** Shows all results before it throws the first error. */

@@ -82,7 +82,25 @@ class GroupCommandsIT {
         run("topic trim nightly --before latest");
 
         assertThat(run("group describe nightly")).containsPattern("nightly +0 +\\d +0 ");
+        assertThat(warnings("group describe nightly"))
+                .contains("deleted offsets 2 to 2 of nightly-0 before group nightly read them");
         assertThat(run("consume nightly --group nightly --until-end")).isEmpty();
+    }
+
+    @Test
+    void resetSaysWhenItCreatesTheGroup() throws IOException {
+        run("topic create bills --partitions 1");
+        String reset = "group reset biling --topic bills --to 0";
+
+        assertThat(warnings(reset + " --dry-run"))
+                .contains("no group biling, so this would create");
+        assertThat(warnings(reset)).contains("no group biling, so this has created it");
+        assertThat(warnings(reset)).isEmpty();
+        assertThat(warnings("group describe biling")).isEmpty();
+    }
+
+    private String warnings(String command) throws IOException {
+        return taffrail.runHere(command.split(" ", -1)).requireDone().err();
     }
 
     @Test

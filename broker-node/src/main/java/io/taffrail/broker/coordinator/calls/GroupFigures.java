@@ -15,7 +15,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
@@ -40,22 +42,32 @@ public final class GroupFigures {
     private final GroupLag groupLag;
     private final GroupCounts counts;
     private final GroupMemory memory;
-    private volatile Snapshot latest = new Snapshot(0, 0, List.of(), 0);
+    private volatile Snapshot latest = new Snapshot(0, 0, List.of(), 0, List.of());
 
     /**
      * Figures at one time.
      *
      * @param lags partitions with the largest lag, at most {@link #LISTED}
      * @param unlisted number of the other partitions
+     * @param expired groups with the most expired records, at most {@link #LISTED}
      */
-    public record Snapshot(int groups, int members, List<Lag> lags, int unlisted) {}
+    public record Snapshot(
+            int groups, int members, List<Lag> lags, int unlisted, List<Expired> expired) {}
+
+    /** Offsets that were deleted before a group read them. Its lag does not count these. */
+    public record Expired(String groupId, long records) {}
 
     /** Lag of a group in a partition. */
     public record Lag(String groupId, String topic, int partition, long records) {}
 
     /** Committed offset of a group in a partition, or 0 if it has none (G9). */
     private record Committed(
-            String groupId, String topic, PartitionId partition, long offset, OptionalInt epoch) {}
+            String groupId,
+            String topic,
+            PartitionId partition,
+            long offset,
+            OptionalInt epoch,
+            boolean hasPosition) {}
 
     private record Measured(Committed committed, Lag lag) {}
 
@@ -127,31 +139,54 @@ public final class GroupFigures {
                         .forEach(partition -> asked.add(committed(state, groupId, partition)));
             }
         }
-        Snapshot counted = new Snapshot(groups, members, List.of(), positions);
+        Snapshot counted = new Snapshot(groups, members, List.of(), positions, List.of());
         return lags(asked)
-                .thenApply(
-                        lags ->
+                .thenCombine(
+                        expired(asked),
+                        (lags, expired) ->
                                 new Snapshot(
                                         counted.groups(),
                                         counted.members(),
                                         lags,
-                                        counted.unlisted() - lags.size()));
+                                        counted.unlisted() - lags.size(),
+                                        expired));
+    }
+
+    private CompletableFuture<List<Expired>> expired(List<Committed> all) {
+        List<Committed> committed = all.stream().filter(Committed::hasPosition).toList();
+        return groupLag.logStarts(committed.stream().map(Committed::partition).toList())
+                .thenApply(starts -> mostExpired(committed, starts));
+    }
+
+    private static List<Expired> mostExpired(
+            List<Committed> committed, Map<PartitionId, Long> logStarts) {
+        Map<String, Long> byGroup = new TreeMap<>();
+        for (Committed each : committed) {
+            long records = logStarts.getOrDefault(each.partition(), 0L) - each.offset();
+            byGroup.merge(each.groupId(), Math.max(0, records), Long::sum);
+        }
+        return byGroup.entrySet().stream()
+                .map(group -> new Expired(group.getKey(), group.getValue()))
+                .sorted(Comparator.comparingLong(Expired::records).reversed())
+                .limit(LISTED)
+                .toList();
     }
 
     private static Committed committed(
             CoordinatorState state, String groupId, PartitionId partition) {
-        LogPosition position =
+        Optional<LogPosition> stored =
                 state.table()
                         .claim(groupId, partition)
                         .filter(Claim::hasPosition)
-                        .map(Claim::position)
-                        .orElse(new LogPosition(0, OptionalInt.empty()));
+                        .map(Claim::position);
+        LogPosition position = stored.orElse(new LogPosition(0, OptionalInt.empty()));
         return new Committed(
                 groupId,
                 GroupDescriptions.topicName(state, partition),
                 partition,
                 position.offset(),
-                position.leaderEpoch());
+                position.leaderEpoch(),
+                stored.isPresent());
     }
 
     /**

@@ -11,6 +11,7 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.LeaderQueries;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.Clock;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** Lag of groups, as the leaders of their partitions know it. Thread-safe. */
@@ -161,6 +163,23 @@ final class GroupLag {
         return record.hasTimestampMs()
                 ? OptionalLong.of(record.getTimestampMs())
                 : OptionalLong.empty();
+    }
+
+    /** Completes with the log starts of the partitions whose leaders answer. Never fails. */
+    CompletableFuture<Map<PartitionId, Long>> logStarts(List<PartitionId> partitions) {
+        return leaders.uncommitted()
+                .ask(partitions.stream().map(Question::earliest).toList())
+                .thenApply(
+                        results ->
+                                results.entrySet().stream()
+                                        .filter(each -> each.getValue().hasPosition())
+                                        .collect(
+                                                Collectors.toMap(
+                                                        each -> each.getKey().partition(),
+                                                        each ->
+                                                                each.getValue()
+                                                                        .getPosition()
+                                                                        .getOffset())));
     }
 
     /** Completes with the description and the lag of the partitions whose leaders answer. */
