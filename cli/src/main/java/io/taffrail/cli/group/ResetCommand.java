@@ -120,9 +120,11 @@ final class ResetCommand implements Callable<Integer> {
             show(TaffrailClient.await(admin.groups().reset(asked)));
             if (creates) {
                 streams.err()
-                        .printf(
-                                "there was no group %s, so this %s it. 'taffrail group list' shows all groups%n",
-                                PlainText.line(groupId), dryRun ? "would create" : "has created");
+                        .println(
+                                "there was no group %s, so this %s it. 'taffrail group list' shows all groups"
+                                        .formatted(
+                                                PlainText.line(groupId),
+                                                dryRun ? "would create" : "has created"));
             }
         }
         return ExitCode.OK;
