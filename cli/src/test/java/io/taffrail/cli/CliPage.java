@@ -2,7 +2,9 @@
 package io.taffrail.cli;
 
 import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -65,6 +67,11 @@ final class CliPage {
             paragraph("| argument | meaning |\n| --- | --- |");
         }
         for (ArgSpec argument : arguments) {
+            assertThat(argument.userObject() instanceof Method)
+                    .as(
+                            "%s is set by a method, and Java lists methods in any order",
+                            label(argument))
+                    .isFalse();
             row("`" + label(argument) + "`", escaped(String.join(" ", argument.description())));
         }
     }
