@@ -6,8 +6,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Rate-limited warning about a nearly spent limit that all clients share. docs/reference/limits.md lists
- * these budgets. Thread-safe.
+ * Rate-limited warning about a nearly spent limit that all clients share. docs/reference/limits.md
+ * lists these budgets. Thread-safe.
  */
 public final class BudgetWarning {
     /** Use from which a process warns. The alert TaffrailBudgetNearlySpent has the same. */

@@ -15,7 +15,9 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Table of all configuration keys. {@code docs/reference/configuration.md} is generated from it. */
+/**
+ * Table of all configuration keys. {@code docs/reference/configuration.md} is generated from it.
+ */
 final class ConfigTable {
     private static final Duration MILLISECOND = Duration.ofMillis(1);
     private static final long MIB = 1 << 20;

@@ -4,7 +4,8 @@ package io.taffrail.broker.node;
 import java.util.Locale;
 
 /**
- * Limit that ordinary use fills, or that one client can spend for all. docs/reference/limits.md lists them.
+ * Limit that ordinary use fills, or that one client can spend for all. docs/reference/limits.md
+ * lists them.
  */
 enum Budget {
     BROKER_REPLICAS("delete topics, move replicas to other brokers, or raise broker.max.replicas"),

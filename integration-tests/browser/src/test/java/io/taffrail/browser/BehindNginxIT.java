@@ -105,7 +105,9 @@ class BehindNginxIT {
     }
 
     private static String settingsOfTheGuide() throws IOException {
-        return io.taffrail.manual.Page.read(Path.of("../../docs/install/proxies.md")).blocks().stream()
+        return io.taffrail.manual.Page.read(Path.of("../../docs/install/proxies.md"))
+                .blocks()
+                .stream()
                 .filter(block -> block.language().equals("nginx"))
                 .map(block -> block.code())
                 .collect(Collectors.joining())

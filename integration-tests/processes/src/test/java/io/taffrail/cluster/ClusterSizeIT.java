@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the procedures of {@code docs/operate/cluster-size.md} on real processes, with clients that fail
- * after five seconds without success.
+ * Runs the procedures of {@code docs/operate/cluster-size.md} on real processes, with clients that
+ * fail after five seconds without success.
  */
 @Timeout(900)
 @Tag("soak")

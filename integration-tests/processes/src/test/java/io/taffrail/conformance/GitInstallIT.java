@@ -151,8 +151,7 @@ class GitInstallIT {
                         .filter(code -> code.startsWith("# from a git URL\n"))
                         .toList();
         assertThat(scripts).as("blocks '# from a git URL' in %s", guide).hasSize(1);
-        return Toolchain.shell(project, scripts.get(0))
-                .with("GIT_URL", "file://" + repository());
+        return Toolchain.shell(project, scripts.get(0)).with("GIT_URL", "file://" + repository());
     }
 
     /** Gives the README's program a topic and a group of its own, to read its own record. */

@@ -23,7 +23,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * Benchmark of work queues. Run it with {@code integration-tests/bench.sh queues}. {@code
- * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a failure.
+ * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a
+ * failure.
  */
 @Command(
         name = "bench.sh queues",

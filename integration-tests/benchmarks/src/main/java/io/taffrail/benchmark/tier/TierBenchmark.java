@@ -16,7 +16,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * Benchmark of tiered storage. Run it with {@code integration-tests/bench.sh tier}. {@code
- * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a failure.
+ * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a
+ * failure.
  */
 @Command(
         name = "bench.sh tier",

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the commands in {@code docs/reference/api.md} that generate stubs, each in an empty folder, and the
- * programs that use them. If the page names no version of a package, the tests use their own. The
- * commands for Go and Java compile for up to a minute, so only the soak runs them.
+ * Runs the commands in {@code docs/reference/api.md} that generate stubs, each in an empty folder,
+ * and the programs that use them. If the page names no version of a package, the tests use their
+ * own. The commands for Go and Java compile for up to a minute, so only the soak runs them.
  */
 @ExtendWith(SharedNode.class)
 @Tag("clients")

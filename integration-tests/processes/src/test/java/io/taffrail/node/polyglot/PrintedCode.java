@@ -31,7 +31,10 @@ final class PrintedCode {
         return code.replace("localhost:9650", node.api().toString());
     }
 
-    /** Creates the topic that the programs of {@code docs/reference/api.md} use, if it does not exist. */
+    /**
+     * Creates the topic that the programs of {@code docs/reference/api.md} use, if it does not
+     * exist.
+     */
     static void createTopicOfPrograms(NodeProcess node, Path folder) throws IOException {
         new Taffrail(folder, node.api())
                 .runHere("topic", "create", "pings", "--if-not-exists")
