@@ -22,8 +22,8 @@ final class FollowerAppend {
     private final TopicPartition partition;
     private final ByteBuffer entries;
     private final int bytes;
-    private final List<EntryHeader> headers = new ArrayList<>();
-    private final List<OffsetAndEpoch> epochStarts = new ArrayList<>();
+    private final List<EntryHeader> headers = new ArrayList<>(1);
+    private final List<OffsetAndEpoch> epochStarts = new ArrayList<>(1);
     private long endOffset;
 
     FollowerAppend(TopicPartition partition, ByteBuffer entries) {

@@ -39,11 +39,11 @@ final class LeaderAppend {
     private final TopicPartition partition;
     private final int leaderEpoch;
     private final long appendTimeMs;
-    private final List<ProducedBatch> valid = new ArrayList<>();
-    private final List<ByteBuffer> prepared = new ArrayList<>();
-    private final List<AppendResult> results = new ArrayList<>();
-    private final List<EntryHeader> headers = new ArrayList<>();
-    private final List<ByteBuffer> buffers = new ArrayList<>();
+    private final List<ProducedBatch> valid = new ArrayList<>(1);
+    private final List<ByteBuffer> prepared = new ArrayList<>(1);
+    private final List<AppendResult> results = new ArrayList<>(1);
+    private final List<EntryHeader> headers = new ArrayList<>(1);
+    private final List<ByteBuffer> buffers = new ArrayList<>(2);
     private final List<Retry> unchecked = new ArrayList<>();
     private Set<Integer> trueRetries = Set.of(); // indexes in valid
     private Optional<Rejected> invalid = Optional.empty();

@@ -8,6 +8,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
@@ -98,10 +99,11 @@ final class LogTail {
     }
 
     /** Implements {@link PartitionLog#readRecent}. */
-    synchronized Optional<RecentEntries> read(long fromOffset, long endOffset, int maxBytes) {
+    synchronized Optional<RecentEntries> read(
+            long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
         unread = 0;
         hadReader = true;
-        List<Append> run = new ArrayList<>();
+        List<Append> run = new ArrayList<>(1);
         long nextOffset = fromOffset;
         int bytes = 0;
         for (Append append : from(fromOffset)) {
@@ -113,14 +115,15 @@ final class LogTail {
                 bytes += append.bytes();
             }
         }
-        ByteBuffer entries = ByteBuffer.allocate(bytes);
+        if (run.isEmpty()) {
+            return Optional.empty();
+        }
+        ByteBuffer entries = memory.apply(bytes);
         for (Append append : run) {
             if (!buffer.read(append.position(), append.bytes(), entries)) {
                 return Optional.empty();
             }
         }
-        return run.isEmpty()
-                ? Optional.empty()
-                : Optional.of(new RecentEntries(entries.flip(), nextOffset));
+        return Optional.of(new RecentEntries(entries.flip(), nextOffset));
     }
 }

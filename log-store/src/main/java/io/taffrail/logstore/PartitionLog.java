@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 
 /**
  * Log of one partition on one replica's disk, and the entry point to this module.
@@ -680,9 +681,19 @@ public final class PartitionLog implements AutoCloseable {
      * {@link #read}. Never waits for the disk.
      */
     public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
+        return readRecent(fromOffset, endOffset, maxBytes, ByteBuffer::allocate);
+    }
+
+    /**
+     * Reads like {@link #readRecent(long, long, int)}, into memory of the caller.
+     *
+     * @param memory returns a cleared buffer of the given size. Called at most once
+     */
+    public Optional<RecentEntries> readRecent(
+            long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
         return fromOffset < aborts.memoryStartOffset() || !damage().isEmpty()
                 ? Optional.empty()
-                : tail.flatMap(kept -> kept.read(fromOffset, endOffset, maxBytes));
+                : tail.flatMap(kept -> kept.read(fromOffset, endOffset, maxBytes, memory));
     }
 
     /**

@@ -31,6 +31,7 @@ public final class NioFileSystem implements FileSystem {
     private static final long FILE_SYSTEMS_OWN_BYTES = 1 << 20;
 
     private static final int JOINED_BYTES = 512 << 10;
+    private static final int ALONE_BYTES = 16 << 10;
 
     /** Direct buffers of {@link #JOINED_BYTES}, enough for the threads that usually write. */
     private static final Queue<ByteBuffer> SPARE_BUFFERS =
@@ -231,7 +232,8 @@ public final class NioFileSystem implements FileSystem {
 
         /**
          * Writes several buffers through one. The JDK's gathering write would copy them too, and it
-         * holds a lock of the channel, for which a transfer on an event loop would wait.
+         * holds a lock of the channel, for which a transfer on an event loop would wait. A large
+         * direct buffer gets a call of its own, which costs less than its copy.
          */
         private void gather(long position, ByteBuffer[] sources) throws IOException {
             ByteBuffer spare = SPARE_BUFFERS.poll();
@@ -240,21 +242,39 @@ public final class NioFileSystem implements FileSystem {
                 long at = position;
                 int next = 0;
                 while (next < sources.length) {
-                    next = fill(joined.clear(), sources, next);
-                    writeAt(at, joined.flip());
-                    at += joined.limit();
+                    ByteBuffer piece = joined;
+                    if (isWrittenAlone(sources[next])) {
+                        piece = sources[next++];
+                    } else {
+                        next = fill(joined.clear(), sources, next);
+                        joined.flip();
+                    }
+                    int bytes = piece.remaining();
+                    writeAt(at, piece);
+                    at += bytes;
                 }
             } finally {
                 SPARE_BUFFERS.offer(joined);
             }
         }
 
-        /** Moves bytes until the target is full. Returns the first source that has more. */
+        private static boolean isWrittenAlone(ByteBuffer source) {
+            return source.isDirect() && source.remaining() >= ALONE_BYTES;
+        }
+
+        /**
+         * Moves bytes until the target is full, or a source is written alone. Returns the first
+         * source that has more.
+         */
         private static int fill(ByteBuffer target, ByteBuffer[] sources, int first) {
             for (int i = first; i < sources.length; i++) {
                 ByteBuffer source = sources[i];
+                if (isWrittenAlone(source)) {
+                    return i;
+                }
                 int bytes = Math.min(source.remaining(), target.remaining());
-                target.put(source.slice(source.position(), bytes));
+                target.put(target.position(), source, source.position(), bytes);
+                target.position(target.position() + bytes);
                 if (source.position(source.position() + bytes).hasRemaining()) {
                     return i;
                 }

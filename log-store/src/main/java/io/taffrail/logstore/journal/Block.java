@@ -18,7 +18,8 @@ import java.util.zip.CRC32C;
  * 16  496   payload, then zeros
  * </pre>
  *
- * All methods take a little-endian buffer, and the index at which the block begins.
+ * All methods take a little-endian buffer, which no other thread uses, and the index at which the
+ * block begins.
  */
 final class Block {
     static final int BYTES = 512;
@@ -76,7 +77,10 @@ final class Block {
 
     private static int checksum(ByteBuffer buffer, int at) {
         CRC32C crc = new CRC32C();
-        crc.update(buffer.slice(at + NUMBER, BYTES - NUMBER));
+        int position = buffer.position();
+        int limit = buffer.limit();
+        crc.update(buffer.limit(at + BYTES).position(at + NUMBER)); // a slice would be garbage
+        buffer.limit(limit).position(position);
         return (int) crc.getValue();
     }
 }

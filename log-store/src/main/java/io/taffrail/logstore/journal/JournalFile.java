@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.file.Path;
+import java.util.List;
 
 /**
  * File {@code journal}, open for writing: a ring of blocks. It grows until the ring is complete.
@@ -69,10 +70,16 @@ final class JournalFile implements Closeable {
         }
     }
 
-    /** Writes encoded records to the blocks from {@code first} on, and forces them. */
-    void writeRound(JournalStart start, long first, ByteBuffer records) throws IOException {
+    /**
+     * Writes encoded records to the blocks from {@code first} on, and forces them.
+     *
+     * @param records buffers that have the bytes below their positions
+     */
+    void writeRound(JournalStart start, long first, List<ByteBuffer> records) throws IOException {
         begin(start, first);
-        put(records);
+        for (ByteBuffer piece : records) {
+            put(piece);
+        }
         finish();
     }
 
@@ -85,8 +92,8 @@ final class JournalFile implements Closeable {
     }
 
     private void put(ByteBuffer bytes) throws IOException {
-        for (int from = bytes.position(); from < bytes.limit(); ) {
-            int count = Math.min(bytes.limit() - from, Block.PAYLOAD_BYTES - filled);
+        for (int from = 0; from < bytes.position(); ) {
+            int count = Math.min(bytes.position() - from, Block.PAYLOAD_BYTES - filled);
             buffer.put(at + Block.HEADER_BYTES + filled, bytes, from, count);
             from += count;
             filled += count;

@@ -69,7 +69,8 @@ public record JournalRecord(
                     .putLong(position)
                     .putLong(endOffset);
             for (ByteBuffer piece : entries) {
-                target.put(piece.duplicate());
+                target.put(target.position(), piece, piece.position(), piece.remaining());
+                target.position(target.position() + piece.remaining());
             }
         }
     }

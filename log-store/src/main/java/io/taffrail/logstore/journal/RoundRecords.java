@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.journal;
 
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 
 /**
@@ -11,20 +14,32 @@ import java.util.List;
  * instance while it writes the other, so a copy allocates nothing. For one thread at a time.
  */
 final class RoundRecords {
-    /** Largest buffer that is kept for the next round. */
-    private static final int MAX_KEPT_BYTES = 1 << 20;
+    /** Size of a piece of memory. Any record fits into an empty one. */
+    private static final int PIECE_BYTES = 4 * JournalRecord.MAX_ENTRIES_BYTES;
 
-    private ByteBuffer encoded = ByteBuffer.allocate(0);
+    private final List<ByteBuffer> pieces = new ArrayList<>();
+
+    /** Pieces of larger rounds, which the garbage collector frees if they stay unused. */
+    private final Deque<SoftReference<ByteBuffer>> spares = new ArrayDeque<>();
+
+    private int bytes;
     private List<Journal.Request> requests = new ArrayList<>();
 
     void add(Journal.Request request, JournalRecord.Draft record) {
-        if (encoded.remaining() < record.bytes()) {
-            int capacity = Integer.highestOneBit(bytes() + record.bytes()) * 2;
-            ByteBuffer larger = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
-            encoded = larger.put(encoded.flip());
+        int recordBytes = record.bytes();
+        if (pieces.isEmpty() || pieces.get(pieces.size() - 1).remaining() < recordBytes) {
+            pieces.add(emptyPiece());
         }
         requests.add(request);
-        record.writeTo(encoded);
+        record.writeTo(pieces.get(pieces.size() - 1));
+        bytes += recordBytes;
+    }
+
+    private ByteBuffer emptyPiece() {
+        ByteBuffer spare = spares.isEmpty() ? null : spares.pop().get();
+        return spare == null
+                ? ByteBuffer.allocate(PIECE_BYTES).order(ByteOrder.LITTLE_ENDIAN)
+                : spare.clear();
     }
 
     boolean isEmpty() {
@@ -32,19 +47,23 @@ final class RoundRecords {
     }
 
     int bytes() {
-        return encoded.position();
+        return bytes;
     }
 
-    /** Returns a view of all records, which is valid until {@link #end}. */
-    ByteBuffer encoded() {
-        return encoded.slice(0, bytes());
+    /** Returns buffers that have the records below their positions. Valid until {@link #end}. */
+    List<ByteBuffer> encoded() {
+        return pieces;
     }
 
     /** Empties this round, and returns its requests. */
     List<Journal.Request> end() {
+        while (pieces.size() > 1) {
+            spares.push(new SoftReference<>(pieces.remove(pieces.size() - 1)));
+        }
+        pieces.forEach(ByteBuffer::clear);
+        bytes = 0;
         List<Journal.Request> ended = requests;
         requests = new ArrayList<>();
-        encoded = encoded.capacity() <= MAX_KEPT_BYTES ? encoded.clear() : ByteBuffer.allocate(0);
         return ended;
     }
 }

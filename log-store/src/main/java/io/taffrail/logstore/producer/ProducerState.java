@@ -27,7 +27,9 @@ record ProducerState(int epoch, long lastAppendTimeMs, List<SequencedBatch> batc
     ProducerState plus(SequencedBatch batch, boolean mayGrow) {
         int kept = Math.min(mayGrow ? batches.size() : earlierBatches(), REMEMBERED_BATCHES - 1);
         List<SequencedBatch> next = new ArrayList<>(kept + 1);
-        next.addAll(batches.subList(batches.size() - kept, batches.size()));
+        for (int i = batches.size() - kept; i < batches.size(); i++) {
+            next.add(batches.get(i)); // addAll would copy them twice, for every append
+        }
         next.add(batch);
         return new ProducerState(epoch, batch.appendTimeMs(), next);
     }

@@ -181,7 +181,7 @@ public final class Segment {
     public record EntryHeader(ByteBuffer buffer, int at) {}
 
     /**
-     * Appends whole entries with one write.
+     * Appends whole entries with one call of the file.
      *
      * @param headers headers of those entries, in order
      * @throws io.taffrail.logstore.files.TooManyOpenFilesException if nothing was written
