@@ -7,6 +7,7 @@ import java.io.Writer;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -141,7 +142,9 @@ final class KafkaDriver implements Client {
                         tuning -> {
                             all.put("batch.size", tuning.kafkaBatchBytes());
                             all.put("linger.ms", tuning.lingerMs());
-                            all.put("compression.type", tuning.zstd() ? "zstd" : "none");
+                            all.put(
+                                    "compression.type",
+                                    tuning.codec().name().toLowerCase(Locale.ROOT));
                             all.put("buffer.memory", (long) tuning.bufferBytes());
                         });
         return new KafkaProducer<>(all, new ByteArraySerializer(), new ByteArraySerializer());

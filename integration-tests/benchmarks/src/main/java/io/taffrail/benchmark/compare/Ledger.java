@@ -25,10 +25,11 @@ final class Ledger {
         lastNumbers = new long[load.partitions()];
     }
 
+    /** Returns the next value. The array is used again, so that only the client allocates. */
     byte[] next(long dueNanos) {
         sent++;
         sentSum += sent;
-        return ByteBuffer.wrap(content(sent).clone()).putLong(sent).putLong(dueNanos).array();
+        return ByteBuffer.wrap(content(sent)).putLong(sent).putLong(dueNanos).array();
     }
 
     private byte[] content(long number) {

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import static io.taffrail.model.batch.Compression.NONE;
+
+import io.taffrail.model.batch.Compression;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
 import java.util.Map;
@@ -23,27 +26,30 @@ record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tun
      * @param bufferBytes memory of a producer
      */
     record Tuning(
-            int batchBytes, int kafkaBatchBytes, int lingerMs, int bufferBytes, boolean zstd) {}
+            int batchBytes,
+            int kafkaBatchBytes,
+            int lingerMs,
+            int bufferBytes,
+            Compression codec) {}
 
-    static final Load BULK = plain(1000, 256 << 10, 5, false);
-    static final Load SMALL_BATCHES = plain(1000, 16 << 10, 5, false);
-    static final Load SMALL_RECORDS = plain(100, 256 << 10, 5, false);
-    static final Load COMPRESSED = plain(1000, 256 << 10, 5, true);
-    static final Load PROMPT = plain(1000, 16 << 10, 0, false).withFsync();
-    static final Load TUNED_100 =
-            tuned(100, new Tuning(256 << 10, 256 << 10, 100, 64 << 20, false));
+    static final Load BULK = plain(1000, 256 << 10, 5, NONE);
+    static final Load SMALL_BATCHES = plain(1000, 16 << 10, 5, NONE);
+    static final Load SMALL_RECORDS = plain(100, 256 << 10, 5, NONE);
+    static final Load COMPRESSED = plain(1000, 256 << 10, 5, Compression.ZSTD);
+    static final Load PROMPT = plain(1000, 16 << 10, 0, NONE).withFsync();
+    static final Load TUNED_100 = tuned(100, new Tuning(256 << 10, 256 << 10, 100, 64 << 20, NONE));
     static final Load TUNED_1000 =
-            tuned(1_000, new Tuning(256 << 10, 64 << 10, 400, 128 << 20, false));
+            tuned(1_000, new Tuning(256 << 10, 64 << 10, 400, 128 << 20, NONE));
 
     private static final int VALUES_BYTES = 512 << 10;
 
     /** Returns a load for one partition without fsync. */
-    static Load plain(int recordBytes, int batchBytes, int lingerMs, boolean zstd) {
+    static Load plain(int recordBytes, int batchBytes, int lingerMs, Compression codec) {
         return new Load(
                 recordBytes,
                 1,
                 false,
-                Optional.of(new Tuning(batchBytes, batchBytes, lingerMs, 32 << 20, zstd)));
+                Optional.of(new Tuning(batchBytes, batchBytes, lingerMs, 32 << 20, codec)));
     }
 
     static Load defaults(int partitions) {
@@ -56,6 +62,21 @@ record Load(int recordBytes, int partitions, boolean fsync, Optional<Tuning> tun
 
     Load withFsync() {
         return new Load(recordBytes, partitions, true, tuning);
+    }
+
+    Load withCodec(Compression codec) {
+        return new Load(
+                recordBytes,
+                partitions,
+                fsync,
+                tuning.map(
+                        each ->
+                                new Tuning(
+                                        each.batchBytes,
+                                        each.kafkaBatchBytes,
+                                        each.lingerMs,
+                                        each.bufferBytes,
+                                        codec)));
     }
 
     Load withPartitions(int count) {

@@ -19,7 +19,6 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.TransactionalProducer;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
 import java.io.Reader;
@@ -108,7 +107,7 @@ final class TaffrailDriver implements Client {
                 .withBatchBytes(tuning.batchBytes())
                 .withLinger(Duration.ofMillis(tuning.lingerMs()))
                 .withMaxBufferedBytes(tuning.bufferBytes())
-                .withCompression(tuning.zstd() ? Compression.ZSTD : Compression.NONE);
+                .withCompression(tuning.codec());
     }
 
     @Override

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
+import io.taffrail.model.batch.Compression;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.stream.IntStream;
 public final class Transactions {
     private static final int PARTITIONS = 3;
     private static final Load SMALL =
-            Load.plain(100, 16 << 10, 0, false).withFsync().withPartitions(PARTITIONS);
+            Load.plain(100, 16 << 10, 0, Compression.NONE).withFsync().withPartitions(PARTITIONS);
     private static final Load LARGE = Load.BULK.withFsync().withPartitions(PARTITIONS);
     private static final int INPUTS = 1_000_000;
     private static final Duration ROUND = Duration.ofSeconds(2);

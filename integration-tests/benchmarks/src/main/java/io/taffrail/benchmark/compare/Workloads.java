@@ -2,9 +2,11 @@
 package io.taffrail.benchmark.compare;
 
 import io.taffrail.benchmark.compare.Workload.Cluster;
+import io.taffrail.model.batch.Compression;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 
@@ -55,6 +57,14 @@ final class Workloads {
                             .formatted(title, load.partitions(), load.tuning().orElseThrow()),
                     cluster,
                     bench -> Flow.open(bench, load, Flow.TOP_RATE));
+        }
+        for (Compression codec : List.of(Compression.LZ4, Compression.ZSTD)) {
+            String codecName = codec.name().toLowerCase(Locale.ROOT);
+            add(
+                    name + codecName + "_100",
+                    title + "tuned_100 with " + codecName,
+                    cluster,
+                    bench -> Flow.open(bench, Load.TUNED_100.withCodec(codec), Flow.TOP_RATE));
         }
         add(
                 name + "steady",
