@@ -6,8 +6,9 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.CharsetEncoder;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
 
 /**
  * Writer of a payload, in the same encoding as every protobuf library. Callers compute the offset
@@ -24,14 +25,16 @@ final class PayloadWriter {
     private static final int MAX_BYTES =
             RecordBatchLayout.MAX_ENTRY_BYTES - RecordBatchLayout.HEADER_BYTES;
 
+    private final IntFunction<Optional<PayloadWriter>> donors;
     private byte[] bytes;
     private int size;
 
     PayloadWriter() {
-        this(FIRST_BYTES);
+        this(FIRST_BYTES, needed -> Optional.empty());
     }
 
-    PayloadWriter(int expectedBytes) {
+    PayloadWriter(int expectedBytes, IntFunction<Optional<PayloadWriter>> donors) {
+        this.donors = donors;
         bytes = new byte[expectedBytes];
     }
 
@@ -164,7 +167,13 @@ final class PayloadWriter {
                             + needed);
         }
         if (needed > bytes.length) {
-            bytes = Arrays.copyOf(bytes, (int) Math.min(Math.max(needed, 2L * size), MAX_BYTES));
+            int doubled = (int) Math.min(Math.max(needed, 2L * size), MAX_BYTES);
+            byte[] larger =
+                    donors.apply((int) needed)
+                            .map(donor -> donor.bytes)
+                            .orElseGet(() -> new byte[doubled]);
+            System.arraycopy(bytes, 0, larger, 0, size);
+            bytes = larger;
         }
     }
 

@@ -4,6 +4,8 @@ package io.taffrail.model.batch;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
 
 /**
  * Builder that collects records into a batch, for producers and tests. Brokers do not use it. The
@@ -28,7 +30,21 @@ public final class RecordBatchBuilder {
 
     /** Creates a builder whose buffer need not grow up to {@code expectedBytes} of records. */
     public RecordBatchBuilder(Compression compression, int expectedBytes) {
-        this.payload = new PayloadWriter(expectedBytes);
+        this(compression, expectedBytes, bytes -> Optional.empty());
+    }
+
+    /**
+     * Creates a builder that grows into the memory of others.
+     *
+     * @param donors returns a builder with at least the given capacity that nobody uses again
+     */
+    public RecordBatchBuilder(
+            Compression compression,
+            int expectedBytes,
+            IntFunction<Optional<RecordBatchBuilder>> donors) {
+        this.payload =
+                new PayloadWriter(
+                        expectedBytes, bytes -> donors.apply(bytes).map(donor -> donor.payload));
         this.compression = compression;
     }
 

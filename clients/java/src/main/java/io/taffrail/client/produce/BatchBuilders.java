@@ -5,6 +5,7 @@ import io.taffrail.client.ProducerSettings;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**
@@ -32,8 +33,7 @@ final class BatchBuilders {
     /** Returns an empty builder for a partition whose last batch had this size. */
     RecordBatchBuilder take(int lastBytes) {
 
-        // Open batches are half-grown on average, so each can reach twice its share.
-        long share = 2L * settings.maxBufferedBytes() / Math.max(1, partitionCount.getAsInt());
+        long share = share();
         int fullBytes = (int) Math.min(settings.batchBytes(), share);
         boolean busy = isLarge(lastBytes) || lastBytes >= Math.max(LONG_LIVED_BYTES, fullBytes / 4);
         RecordBatchBuilder spare = busy ? takeSpare() : null;
@@ -42,7 +42,24 @@ final class BatchBuilders {
         }
         return new RecordBatchBuilder(
                 settings.compression(),
-                busy ? fullBytes : Math.min(lastBytes + lastBytes / 2, fullBytes));
+                busy ? fullBytes : Math.min(lastBytes + lastBytes / 2, fullBytes),
+                this::donorFor);
+    }
+
+    /** Open batches are half-grown on average, so each can reach twice its share of the buffer. */
+    private long share() {
+        return 2L * settings.maxBufferedBytes() / Math.max(1, partitionCount.getAsInt());
+    }
+
+    /** Returns a spare for a batch that turns out to be large, as at the start of a burst. */
+    private synchronized Optional<RecordBatchBuilder> donorFor(int bytes) {
+        RecordBatchBuilder spare = spares.peek();
+        boolean fits =
+                bytes >= LONG_LIVED_BYTES
+                        && spare != null
+                        && bytes <= spare.capacityBytes()
+                        && spare.capacityBytes() <= share();
+        return fits ? Optional.of(takeSpare()) : Optional.empty();
     }
 
     /** Called with a builder whose records will not be sent again. */

@@ -4,8 +4,10 @@ package io.taffrail.client.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.ProducerSettings;
+import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -58,6 +60,26 @@ class BatchBuildersTest {
         var open = Stream.generate(() -> builders.take(FULL)).limit(PARTITIONS).toList();
 
         assertThat(capacity(open)).isLessThanOrEqualTo(3L * BUFFER_BYTES);
+    }
+
+    @Test
+    void aBatchThatOutgrowsItsMemoryMovesIntoASpareWithItsRecords() {
+        BatchBuilders ofOne = new BatchBuilders(ProducerSettings.defaults(), () -> 1);
+        RecordBatchBuilder spare = ofOne.take(0).append(0, null, new byte[200_000], List.of());
+        ofOne.giveBack(spare);
+        RecordBatchBuilder growing = ofOne.take(0);
+        RecordBatchBuilder usual = new RecordBatchBuilder(Compression.NONE);
+
+        for (int i = 0; i < 40; i++) {
+            byte[] value = new byte[1_000];
+            Arrays.fill(value, (byte) i);
+            growing.append(i, null, value, List.of());
+            usual.append(i, null, value, List.of());
+        }
+
+        assertThat(growing.capacityBytes()).isEqualTo(spare.capacityBytes());
+        assertThat(growing.view().records()).isEqualTo(usual.view().records());
+        assertThat(ofOne.take(200_000)).isNotSameAs(spare);
     }
 
     @Test
