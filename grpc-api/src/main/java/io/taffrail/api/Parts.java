@@ -36,6 +36,11 @@ public final class Parts {
         headers.put(HEADER, Integer.toString(maxBytes));
     }
 
+    /** Removes the header that allows parts. */
+    public static void forbid(Metadata headers) {
+        headers.discardAll(HEADER);
+    }
+
     /** Returns request headers that allow responses with parts. */
     public static Metadata allowed() {
         Metadata headers = new Metadata();

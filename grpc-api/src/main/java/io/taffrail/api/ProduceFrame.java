@@ -16,6 +16,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Encoded ProduceRequest. A batch is written in its stored layout, which is valid protobuf and the
@@ -75,6 +76,16 @@ public final class ProduceFrame {
         ByteBuffer head = ByteBuffer.allocate(bytes.length + RecordBatchLayout.HEADER_BYTES);
         batch.writeHeader(head.put(bytes));
         return new ProduceFrame(head.array(), batch, List.of());
+    }
+
+    /**
+     * Returns the request in a stream of {@link #METHOD} without copying its records, for a broker
+     * in the sender's process. Returns empty for other streams, and for requests without a batch.
+     */
+    public static Optional<SplitRequest> splitOf(InputStream stream) {
+        return stream instanceof FrameStream own && own.frame.batch != null
+                ? Optional.of(new SplitRequest(own.frame.head.clone(), own.frame.batch))
+                : Optional.empty();
     }
 
     private static final class FrameMarshaller

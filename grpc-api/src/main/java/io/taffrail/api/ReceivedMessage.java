@@ -9,44 +9,40 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.grpc.HasByteBuffer;
 import io.grpc.KnownLength;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Message in the bytes that were received. They are read once, into an array of exactly their size.
- * Everything that is parsed from it is a view of that array, so records and entries are not copied
- * again.
+ * Message in the bytes that were received. They are read once, into an array of exactly their size
+ * or into memory of the caller. Records and entries are views of these bytes, so they are not
+ * copied again. Only a message in an array can be parsed as a whole; see {@link #copy}.
  */
 public final class ReceivedMessage {
-    private final byte[] bytes;
-    private final int at;
-    private final int size;
+    /** Size of the pieces in which a stream without buffers is read into direct memory. */
+    private static final int PIECE_BYTES = 8 << 10;
+
+    private final ByteBuffer bytes; // from 0 to its limit
 
     /**
      * Message in two parts: its parsed header, and the entries that it carries, as bytes.
      *
      * @param header the message without its content
-     * @param content on the heap, so that it needs no release
+     * @param content view of the message's memory
      */
     public record Split<T>(T header, ByteBuffer content) {}
 
-    private ReceivedMessage(byte[] bytes) {
-        this(bytes, 0, bytes.length);
-    }
-
-    private ReceivedMessage(byte[] bytes, int at, int size) {
+    ReceivedMessage(ByteBuffer bytes) {
         this.bytes = bytes;
-        this.at = at;
-        this.size = size;
     }
 
     /**
@@ -59,18 +55,54 @@ public final class ReceivedMessage {
             return again.message;
         }
         try {
-            return new ReceivedMessage(
-                    stream instanceof KnownLength ? readKnown(stream) : stream.readAllBytes());
+            return stream instanceof KnownLength
+                    ? read(stream, ByteBuffer.allocate(stream.available()))
+                    : new ReceivedMessage(ByteBuffer.wrap(stream.readAllBytes()));
         } catch (IOException e) {
             throw unreadable("cannot read a message from the transport", e);
         }
     }
 
-    private static byte[] readKnown(InputStream stream) throws IOException {
-        byte[] bytes = new byte[stream.available()];
-        ByteStreams.readFully(
-                stream, bytes); // readNBytes(int) would copy twice, in pieces of 8 KiB
-        return bytes;
+    /**
+     * Reads a message into a cleared buffer of exactly its size.
+     *
+     * @throws StatusRuntimeException if that fails; it ends the call
+     */
+    public static ReceivedMessage read(InputStream stream, ByteBuffer memory) {
+        try {
+            if (memory.hasArray()) { // readNBytes(int) would copy twice, in pieces of 8 KiB
+                ByteStreams.readFully(stream, memory.array(), memory.arrayOffset(), memory.limit());
+            } else {
+                readDirect(stream, memory);
+            }
+            return new ReceivedMessage(memory);
+        } catch (IOException e) {
+            throw unreadable("cannot read a message from the transport", e);
+        }
+    }
+
+    private static void readDirect(InputStream stream, ByteBuffer memory) throws IOException {
+        for (int at = 0; at < memory.limit(); ) {
+            // gRPC joins small frames in a buffer that has no view.
+            ByteBuffer view =
+                    stream instanceof HasByteBuffer buffers && buffers.byteBufferSupported()
+                            ? buffers.getByteBuffer()
+                            : null;
+            int count;
+            if (view != null && view.hasRemaining()) {
+                count = view.remaining();
+                memory.put(at, view, view.position(), count);
+                stream.skipNBytes(count);
+            } else {
+                byte[] piece = new byte[Math.min(PIECE_BYTES, memory.limit() - at)];
+                count = stream.read(piece);
+                if (count < 0) {
+                    throw new EOFException();
+                }
+                memory.put(at, piece, 0, count);
+            }
+            at += count;
+        }
     }
 
     /**
@@ -84,10 +116,30 @@ public final class ReceivedMessage {
     private static final class Again extends ByteArrayInputStream implements KnownLength {
         private final ReceivedMessage message;
 
+        @SuppressWarnings("ByteBufferBackingArray") // the buffer begins at its offset
         Again(ReceivedMessage message) {
-            super(message.bytes, message.at, message.size);
+            super(message.bytes.array(), message.bytes.arrayOffset(), message.size());
             this.message = message;
         }
+    }
+
+    public int size() {
+        return bytes.limit();
+    }
+
+    /** Returns the message in an array of its own. */
+    public ReceivedMessage copy() {
+        return new ReceivedMessage(ByteBuffer.wrap(copyOfFirst(size())));
+    }
+
+    byte[] copyOfFirst(int count) {
+        byte[] copy = new byte[count];
+        bytes.get(0, copy);
+        return copy;
+    }
+
+    ByteBuffer viewFrom(int index) {
+        return bytes.slice(index, size() - index);
     }
 
     /** Parses the whole message. Its fields of bytes are views of this one. */
@@ -103,7 +155,7 @@ public final class ReceivedMessage {
      * Returns the bytes for protobuf. They are immutable, so parsed fields may be views of them.
      */
     public ByteString bytes() {
-        return UnsafeByteOperations.unsafeWrap(bytes, at, size);
+        return UnsafeByteOperations.unsafeWrap(bytes.array(), bytes.arrayOffset(), size());
     }
 
     /**
@@ -115,9 +167,7 @@ public final class ReceivedMessage {
     public <T extends MessageLite> Split<T> split(Parser<T> parser, IntPredicate isContent) {
         try {
             int headerBytes = headerBytes(isContent);
-            return new Split<>(
-                    parser.parseFrom(bytes, at, headerBytes),
-                    ByteBuffer.wrap(bytes, at + headerBytes, size - headerBytes).slice());
+            return new Split<>(parser.parseFrom(copyOfFirst(headerBytes)), viewFrom(headerBytes));
         } catch (IOException e) {
             throw unreadable("not a message of this method", e);
         }
@@ -126,7 +176,7 @@ public final class ReceivedMessage {
     /** Returns whether the message begins with one of its {@link Parts}. */
     public boolean hasParts() {
         try {
-            return fields().readTag() == Parts.TAG;
+            return new WireFields(bytes).nextTag() == Parts.TAG;
         } catch (IOException e) {
             return false; // its parser reports that
         }
@@ -141,10 +191,6 @@ public final class ReceivedMessage {
         return partViews().stream().map(ReceivedMessage::copy).toList();
     }
 
-    private ReceivedMessage copy() {
-        return new ReceivedMessage(Arrays.copyOfRange(bytes, at, at + size));
-    }
-
     /**
      * Returns views of the parts. Each keeps the whole message in memory.
      *
@@ -153,15 +199,14 @@ public final class ReceivedMessage {
     public List<ReceivedMessage> partViews() {
         List<ReceivedMessage> parts = new ArrayList<>();
         try {
-            CodedInputStream fields = fields();
-            while (!fields.isAtEnd()) {
-                if (fields.readTag() != Parts.TAG) {
+            WireFields fields = new WireFields(bytes);
+            for (int tag = fields.nextTag(); tag != 0; tag = fields.nextTag()) {
+                if (tag != Parts.TAG) {
                     throw new IOException("a message with parts has another field");
                 }
-                int partBytes = fields.readRawVarint32();
-                int partAt = at + fields.getTotalBytesRead();
-                fields.skipRawBytes(partBytes); // refuses a size that is negative or too large
-                parts.add(new ReceivedMessage(bytes, partAt, partBytes));
+                int partBytes = fields.skipValue(tag);
+                parts.add(
+                        new ReceivedMessage(bytes.slice(fields.position() - partBytes, partBytes)));
             }
             return parts;
         } catch (IOException e) {
@@ -169,19 +214,15 @@ public final class ReceivedMessage {
         }
     }
 
-    private CodedInputStream fields() {
-        return CodedInputStream.newInstance(bytes, at, size);
-    }
-
-    private int headerBytes(IntPredicate isContent) throws IOException {
-        CodedInputStream fields = fields();
+    int headerBytes(IntPredicate isContent) throws IOException {
+        WireFields fields = new WireFields(bytes);
         while (true) {
-            int before = fields.getTotalBytesRead();
-            int tag = fields.readTag();
+            int before = fields.position();
+            int tag = fields.nextTag();
             if (tag == 0 || isContent.test(WireFormat.getTagFieldNumber(tag))) {
                 return before;
             }
-            fields.skipField(tag);
+            fields.skipValue(tag);
         }
     }
 

@@ -17,6 +17,8 @@ import java.util.OptionalInt;
  * bytes that it passed in.
  */
 public final class ProducedBatch {
+    private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
+
     private final int compressionId;
     private final int flags;
     private final int lastOffsetDelta;
@@ -229,10 +231,6 @@ public final class ProducedBatch {
 
     private void writeUnchecked(ByteBuffer to, int at) {
         to.put(at, RecordBatchLayout.ENTRY_TAG);
-        RecordBatchLayout.putLength(
-                to,
-                at + RecordBatchLayout.LENGTH_POSITION,
-                entryBytes() - RecordBatchLayout.MESSAGE_POSITION);
         putLong(to, at + RecordBatchLayout.BASE_OFFSET_POSITION, 0x09, 0);
         putInt(to, at + RecordBatchLayout.LEADER_EPOCH_POSITION, 0x15, 0);
         putLong(to, at + RecordBatchLayout.APPEND_TIME_POSITION, 0x19, 0);
@@ -250,8 +248,7 @@ public final class ProducedBatch {
         putInt(to, at + RecordBatchLayout.PRODUCER_EPOCH_POSITION, 0x6D, producerEpoch);
         putInt(to, at + RecordBatchLayout.BASE_SEQUENCE_POSITION, 0x75, baseSequence);
         to.put(at + RecordBatchLayout.RECORDS_LENGTH_POSITION - 1, (byte) 0x7A);
-        RecordBatchLayout.putLength(
-                to, at + RecordBatchLayout.RECORDS_LENGTH_POSITION, records.remaining());
+        RecordBatchLayout.putRecordsBytes(to, at, records.remaining());
     }
 
     private static void putInt(ByteBuffer to, int position, int tag, int value) {
@@ -275,7 +272,7 @@ public final class ProducedBatch {
         private long producerId;
         private int producerEpoch;
         private int baseSequence;
-        private ByteBuffer records = ByteBuffer.allocate(0);
+        private ByteBuffer records = NO_RECORDS;
         private OptionalInt crc32c = OptionalInt.empty();
         private boolean anyFirstSequence;
 

@@ -140,6 +140,12 @@ public final class RecordBatchLayout {
         return unpad(getInt(b, at + RECORDS_LENGTH_POSITION));
     }
 
+    /** Sets the size of the records, and the length of the entry that follows from it. */
+    public static void putRecordsBytes(ByteBuffer b, int at, int bytes) {
+        putLength(b, at + LENGTH_POSITION, HEADER_BYTES + bytes - MESSAGE_POSITION);
+        putLength(b, at + RECORDS_LENGTH_POSITION, bytes);
+    }
+
     public static long lastOffset(ByteBuffer b, int at) {
         return baseOffset(b, at) + lastOffsetDelta(b, at);
     }

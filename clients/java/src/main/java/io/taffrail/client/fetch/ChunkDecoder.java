@@ -37,6 +37,7 @@ final class ChunkDecoder {
     private RecordBatch batch; // null if no batch is started
     private long nextOffset;
     private boolean drained;
+    private boolean lentHeaders; // whose values are views of the chunk
     private long decompressedBytes; // in the present call
 
     /**
@@ -78,7 +79,7 @@ final class ChunkDecoder {
         try {
             while (!drained && records.size() < max && !hasEnoughBytes()) {
                 if (batch == null && !beginBatch()) {
-                    drained = true;
+                    drain();
                 } else if (!cursor.next()) {
                     batch = null;
                 } else {
@@ -95,6 +96,13 @@ final class ChunkDecoder {
                     Map.of(),
                     false,
                     e);
+        }
+    }
+
+    private void drain() {
+        drained = true;
+        if (!lentHeaders) {
+            chunk.release().run();
         }
     }
 
@@ -157,10 +165,11 @@ final class ChunkDecoder {
             return;
         }
         if (offset >= endOffset) {
-            drained = true;
+            drain();
             return;
         }
         nextOffset = offset + 1;
+        lentHeaders |= cursor.headerCount() > 0;
         records.add(
                 new ConsumerRecord(
                         partition,

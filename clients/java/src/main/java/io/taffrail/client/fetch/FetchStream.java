@@ -32,7 +32,8 @@ final class FetchStream {
 
     /** Receiver of the events of slots. Called under the consumer's lock. */
     interface Listener {
-        void onResponse(Slot slot, FetchResponse response);
+        /** Takes a response. To keep its batches, the listener must retain their array. */
+        void onResponse(Slot slot, FetchResponse response, ResponseArrays.Shared array);
 
         void onClosed(Slot slot, Failure failure);
     }
@@ -95,7 +96,7 @@ final class FetchStream {
     private final HostPort address;
     private final BrokerChannels channels;
     private final Listener listener;
-    private final StreamCall<FetchRequest, FetchResponse> call;
+    private final StreamCall<FetchRequest, ResponseArrays.Response> call;
     private final Map<Integer, Slot> slots = new HashMap<>();
     private final PartsCollector<FetchRequest> unsent =
             new PartsCollector<>(
@@ -127,7 +128,10 @@ final class FetchStream {
                         channels,
                         address,
                         lane,
-                        FetchMethod.METHOD,
+                        FetchMethod.METHOD.toBuilder(
+                                        FetchMethod.METHOD.getRequestMarshaller(),
+                                        new ResponseArrays())
+                                .build(),
                         Parts.allowed(),
                         response -> {
                             synchronized (lock) {
@@ -187,17 +191,19 @@ final class FetchStream {
         call.cancel("the consumer is closed");
     }
 
-    private void onMessage(FetchResponse message) {
+    private void onMessage(ResponseArrays.Response received) {
+        FetchResponse message = received.message();
         channels.answered(address);
         heardNanos = System.nanoTime();
         if (message.getPartsCount() == 0) {
-            onResponse(message);
+            onResponse(message, received.array());
         } else {
-            message.getPartsList().forEach(this::onResponse);
+            message.getPartsList().forEach(part -> onResponse(part, received.array()));
         }
+        received.array().release();
     }
 
-    private void onResponse(FetchResponse response) {
+    private void onResponse(FetchResponse response, ResponseArrays.Shared array) {
         if (response.hasOpened()) {
             idleIntervalNanos =
                     TimeUnit.MILLISECONDS.toNanos(response.getOpened().getIdleIntervalMs());
@@ -207,9 +213,10 @@ final class FetchStream {
             return;
         }
         if (!slot.atFollower || response.hasNext()) { // a refusal has no state of the partition
-            listener.onResponse(slot, response);
+            listener.onResponse(slot, response, array);
         }
         if (response.hasClosed()) {
+            var unused = array.retain(); // the details of the failure are views too
             slots.remove(slot.number);
             listener.onClosed(slot, Failure.of(response.getClosed(), address));
         }

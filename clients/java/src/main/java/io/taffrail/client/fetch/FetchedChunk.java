@@ -10,5 +10,6 @@ import java.util.List;
  *
  * @param next position at which reading continues after these batches
  * @param costBytes credit that the response used
+ * @param release called at most once, when no view of the batches is left
  */
-record FetchedChunk(List<RecordBatch> batches, Position next, long costBytes) {}
+record FetchedChunk(List<RecordBatch> batches, Position next, long costBytes, Runnable release) {}

@@ -325,7 +325,7 @@ final class PartitionReader {
     }
 
     /** Takes the records from a response. */
-    void keep(FetchResponse response) {
+    void keep(FetchResponse response, ResponseArrays.Shared array) {
         if (response.getBatchesCount() > 0 || response.getCostBytes() > 0 || passesGap(response)) {
             backoff.reset();
             hold(response.getCostBytes());
@@ -333,7 +333,8 @@ final class PartitionReader {
                     new FetchedChunk(
                             response.getBatchesList(),
                             toPosition(response.getNext()),
-                            response.getCostBytes()));
+                            response.getCostBytes(),
+                            array.retain()::release));
         }
     }
 

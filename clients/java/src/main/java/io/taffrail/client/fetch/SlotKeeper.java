@@ -296,7 +296,8 @@ final class SlotKeeper implements FetchStream.Listener {
     }
 
     @Override
-    public void onResponse(FetchStream.Slot slot, FetchResponse response) {
+    public void onResponse(
+            FetchStream.Slot slot, FetchResponse response, ResponseArrays.Shared array) {
         PartitionReader reader = slot.reader();
         if (!reader.isAt(slot)) {
             return;
@@ -306,7 +307,7 @@ final class SlotKeeper implements FetchStream.Listener {
             lock.notifyAll(); // for FetchSession.awaitStart
         }
         reader.onResponse(response);
-        keepOrDefer(reader, response);
+        keepOrDefer(reader, response, array);
         if (response.hasOpened() && mayEndDetour(reader)) {
             reader.leaveSlot();
             open(reader);
@@ -318,13 +319,14 @@ final class SlotKeeper implements FetchStream.Listener {
     }
 
     /** Keeps the records of a response if there is room, or if poll has no others. */
-    private void keepOrDefer(PartitionReader reader, FetchResponse response) {
+    private void keepOrDefer(
+            PartitionReader reader, FetchResponse response, ResponseArrays.Shared array) {
         long bytes = response.getCostBytes();
         if (bytes > 0) {
             memory.endTurn(reader);
         }
         if (bytes == 0 || memory.hasRoom(bytes) || (!reader.isPaused() && readers.isStarved())) {
-            reader.keep(response);
+            reader.keep(response, array);
         } else {
             memory.defer(reader);
             open(reader);
