@@ -4,6 +4,7 @@ package io.taffrail.kafka;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -34,6 +35,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -53,6 +55,7 @@ public final class KafkaGateway implements AutoCloseable {
     private final Listener listener;
     private final Peers peers;
     private final Brokers brokers;
+    private final Function<Channel, io.grpc.Channel> records;
     private final Coordinator coordinator;
     private final SilentProducers silentProducers = new SilentProducers();
     private final UnreadableBatches unreadable = new UnreadableBatches();
@@ -67,13 +70,15 @@ public final class KafkaGateway implements AutoCloseable {
      * Takes the address, without serving it.
      *
      * @param peersAt returns the brokers for the port that was bound
+     * @param localApi replaces the connections for records, in a node
      */
     private KafkaGateway(
             InetSocketAddress address,
             List<HostPort> bootstrap,
             GatewayTls tls,
             long heapBytes,
-            IntFunction<Peers> peersAt)
+            IntFunction<Peers> peersAt,
+            Optional<Function<Channel, io.grpc.Channel>> localApi)
             throws IOException {
         this.tls = tls;
         memory = new Memory(heapBytes);
@@ -85,11 +90,17 @@ public final class KafkaGateway implements AutoCloseable {
         listener = new Listener(memory, tls.listener(), threads);
         try {
             peers = peersAt.apply(listener.bind(address));
-            brokers = new Brokers(bootstrap, tls.cluster(), memory.maxRequestBytes(), threads);
+            brokers =
+                    new Brokers(
+                            bootstrap,
+                            tls.cluster(),
+                            memory.maxRequestBytes(),
+                            localApi.isPresent() ? List.of() : threads);
         } catch (IOException | RuntimeException e) {
             stop(threads);
             throw e;
         }
+        records = localApi.orElse(client -> brokers.recordsOn(client.eventLoop()));
         coordinator =
                 new Coordinator(
                         address().toString(),
@@ -119,7 +130,8 @@ public final class KafkaGateway implements AutoCloseable {
                         settings.bootstrap(),
                         files.contexts(),
                         Runtime.getRuntime().maxMemory(),
-                        port -> gateways(settings, port));
+                        port -> gateways(settings, port),
+                        Optional.empty());
         gateway.every(FILE_CHECK_S, files::refresh);
         gateway.serve(files::authorization, settings.createsTopics(), () -> true, registry);
         return gateway;
@@ -140,7 +152,8 @@ public final class KafkaGateway implements AutoCloseable {
                         List.of(settings.api()),
                         tls,
                         settings.heapBytes(),
-                        port -> nodes);
+                        port -> nodes,
+                        Optional.of(settings.localApi()));
         gateway.serve(Optional::empty, settings.createsTopics(), settings.hasJoined(), registry);
         LOG.info(
                 "serving Kafka's protocol on {}, advertised as {}",
@@ -200,6 +213,7 @@ public final class KafkaGateway implements AutoCloseable {
         Services services =
                 new Services(
                         brokers,
+                        records,
                         authorization,
                         coordinator,
                         peers,

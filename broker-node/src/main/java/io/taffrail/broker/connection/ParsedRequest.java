@@ -11,4 +11,14 @@ public interface ParsedRequest {
 
     /** Returns the size of the encoded message. */
     int bytes();
+
+    /** Frees the memory of a request that no handler will get. */
+    default void discard() {}
+
+    /** Discards a request of any type. */
+    static void discard(Object request) {
+        if (request instanceof ParsedRequest own) {
+            own.discard();
+        }
+    }
 }

@@ -42,14 +42,24 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
     }
 
     /**
+     * Starts to count a connection whose calls hold nothing in gRPC. Returns its share.
+     *
+     * @param loop runs tasks on the event loop of the connection
+     */
+    public static ClientMemory.Share watch(Channel channel, Executor loop, ClientMemory memory) {
+        ClientMemory.Share share = memory.open(channel.remoteAddress(), loop, () -> abort(channel));
+        channel.closeFuture().addListener(closed -> share.stopCounting());
+        return share;
+    }
+
+    /**
      * Starts to count a connection. Returns its share.
      *
      * @param loop runs tasks on the event loop of the connection
      */
     public static ClientMemory.Share watch(
             Channel channel, Executor loop, Http2Connection http2, ClientMemory memory) {
-        ClientMemory.Share share = memory.open(channel.remoteAddress(), loop, () -> abort(channel));
-        channel.closeFuture().addListener(closed -> share.stopCounting());
+        ClientMemory.Share share = watch(channel, loop, memory);
         http2.addListener(
                 new Http2ConnectionAdapter() {
                     @Override

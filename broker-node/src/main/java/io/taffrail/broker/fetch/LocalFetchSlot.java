@@ -278,6 +278,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
         Optional<ByteBudget.Charge> room = parts.pump().reserve(this, reads.wantedBytes());
         if (room.isEmpty()) {
+            recent.ifPresent(unsent -> unsent.entries().release());
             return false;
         }
         ByteBudget.Charge charge = room.get();

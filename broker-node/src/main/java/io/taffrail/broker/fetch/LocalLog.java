@@ -8,7 +8,9 @@ import io.taffrail.broker.fetch.ReadableLog.Encoding;
 import io.taffrail.broker.fetch.ReadableLog.Search;
 import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.api.ReadableReplica;
+import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.stream.RecentBuffer;
 import io.taffrail.broker.tier.PartitionTier;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
@@ -279,10 +281,12 @@ final class LocalLog implements ReadableLog {
     // Reads
 
     @Override
-    public Optional<Recent> readRecent(long fromOffset, int maxBytes) {
+    public Optional<Recent> readRecent(long fromOffset, int maxBytes, EntrySource source) {
         Visibility visible = visibleNow();
-        return replica.readRecent(fromOffset, visible.endOffset(), maxBytes)
-                .map(recent -> new Recent(recent.entries(), visible.aborted()));
+        try (RecentBuffer memory = new RecentBuffer(source)) {
+            return replica.readRecent(fromOffset, visible.endOffset(), maxBytes, memory)
+                    .map(recent -> new Recent(memory.take(), visible.aborted()));
+        }
     }
 
     @Override

@@ -34,6 +34,17 @@ final class LogReads {
         this.maxObjects = maxObjects;
     }
 
+    /** Reads entries that were just appended, if they are in memory. Does not block. */
+    Optional<ReadableLog.Recent> recent(ReadableLog log, long fromOffset, int maxBytes) {
+        return log.readRecent(fromOffset, maxBytes, source);
+    }
+
+    /** Returns the outcome that sends these entries unchanged, and takes ownership of them. */
+    static ReadOutcome unchanged(
+            ReadableLog.Recent recent, Set<Compression> accepted, ReadPlan plan) {
+        return copied(plan, recent.aborted(), accepted, /* reencodes= */ false, recent.entries());
+    }
+
     /** Returns the encoding as single records. */
     Encoding records() {
         return new Encoding() {

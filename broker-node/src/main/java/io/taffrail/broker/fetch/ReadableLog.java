@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.netty.buffer.ByteBuf;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.api.PartitionLookup;
+import io.taffrail.broker.stream.EntrySource;
 import io.taffrail.broker.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogSlice;
@@ -118,7 +120,7 @@ interface ReadableLog {
      * Returns visible entries that were just appended, on the caller's thread. Returns empty if
      * they are not in memory.
      */
-    Optional<Recent> readRecent(long fromOffset, int maxBytes);
+    Optional<Recent> readRecent(long fromOffset, int maxBytes, EntrySource source);
 
     /**
      * Reads visible entries, and encodes them on the thread that has read them. The caller must
@@ -127,8 +129,12 @@ interface ReadableLog {
      */
     CompletableFuture<ReadOutcome> read(ReadPlan plan, Encoding encoding, Executor disk);
 
-    /** Whole entries in memory, and the batches among them that the reader must not get. */
-    record Recent(ByteBuffer entries, AbortedRanges aborted) {}
+    /**
+     * Whole entries in memory, and the batches among them that the reader must not get.
+     *
+     * @param entries must be released
+     */
+    record Recent(ByteBuf entries, AbortedRanges aborted) {}
 
     /** Step that turns whole entries into the content of a response, without the aborted ones. */
     interface Encoding {

@@ -111,12 +111,18 @@ final class SlotReads {
      * Returns entries that can be had without another thread, if they are enough for the client.
      */
     Optional<ReadableLog.Recent> recent(ReadableLog log, long nextOffset) {
-        return log.readRecent(nextOffset, Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES))
-                .filter(recent -> recent.entries().remaining() >= terms.minBytes());
+        int maxBytes = Math.min(wantedBytes(), ByteBudget.FLOOR_BYTES);
+        Optional<ReadableLog.Recent> recent =
+                parts.services().reads().recent(log, nextOffset, maxBytes);
+        if (recent.isPresent() && recent.get().entries().readableBytes() < terms.minBytes()) {
+            recent.get().entries().release();
+            return Optional.empty();
+        }
+        return recent;
     }
 
     ReadOutcome of(ReadPlan plan, ReadableLog.Recent recent) {
-        return encoding().of(recent.entries(), recent.aborted(), plan);
+        return LogReads.unchanged(recent, terms.accepted(), plan);
     }
 
     /** Starts a read on another thread. Releases the charge if the read throws an exception. */

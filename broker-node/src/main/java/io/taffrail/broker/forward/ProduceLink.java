@@ -118,15 +118,17 @@ public final class ProduceLink {
      * Sends a request for an open slot.
      *
      * @param request request as the client sent it; {@code slot} replaces its slot number
+     * @param batch further field of the request, or empty. It stays last, so that the leader need
+     *     not copy its records
      * @param taken runs when this link no longer holds the request, whether it was sent or not
      */
-    public void send(int slot, ByteString request, Runnable taken) {
+    public void send(int slot, ByteString request, ByteString batch, Runnable taken) {
         ByteString number = ProduceRequest.newBuilder().setSlot(slot).build().toByteString();
         send(
                 new Unsent(
                         slot,
                         false,
-                        request.concat(number),
+                        request.concat(number).concat(batch),
                         taken)); // protobuf uses the last value of a field
     }
 

@@ -132,6 +132,14 @@ public record MemoryPlan(long heapBytes, long directBytes) {
         return directBytes / 2;
     }
 
+    /**
+     * Returns the direct memory for records that wait for their write. Requests of producers and
+     * entries from leaders each have this much.
+     */
+    public long receiveBufferBytes() {
+        return Math.min(32 << 20, directBytes / 32);
+    }
+
     /** Returns the limit for one request after parsing. */
     public long maxParsedRequestBytes() {
         return heapBytes / 8;

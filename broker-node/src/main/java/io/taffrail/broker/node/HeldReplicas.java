@@ -23,6 +23,7 @@ import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.stream.BatchingExecutor;
+import io.taffrail.broker.stream.ReceiveBuffers;
 import io.taffrail.broker.tier.BrokerTiers;
 import io.taffrail.broker.tier.TierEnvironment;
 import io.taffrail.logstore.DiskReserve;
@@ -216,6 +217,7 @@ record HeldReplicas(
                                 setting.brokerId(), links.cluster()::clusterId, brokerEpoch),
                         LeaderChannels.of(links.cluster(), links.peers()),
                         throttle,
+                        new ReceiveBuffers(setting.config().limits().memory().receiveBufferBytes()),
                         threads.fetchers(),
                         threads.appenders(),
                         threads.blocking(),

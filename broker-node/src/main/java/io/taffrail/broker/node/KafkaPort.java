@@ -2,11 +2,13 @@
 package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
@@ -18,6 +20,9 @@ public interface KafkaPort extends AutoCloseable {
      * Settings that the node chooses for it.
      *
      * @param api address at which this machine reaches the node's API
+     * @param localApi returns a channel to that API without a socket, for the calls of one client.
+     *     Its calls ignore flow control and executors: they run on the client's event loop, on
+     *     which this must be called, after the TLS handler was added
      * @param certificate returns the certificate that the API shows; empty if clients need no
      *     identity
      * @param hasJoined returns whether the broker has taken up its partitions since its start
@@ -25,6 +30,7 @@ public interface KafkaPort extends AutoCloseable {
     record Site(
             int brokerId,
             HostPort api,
+            Function<Channel, io.grpc.Channel> localApi,
             HostPort listen,
             HostPort advertised,
             boolean createsTopics,

@@ -381,8 +381,7 @@ public final class Node implements AutoCloseable {
         }
         try {
             NodeKafka serving =
-                    NodeKafka.start(
-                            starter, config, broker.get(), api.address(), security, registry);
+                    NodeKafka.start(starter, config, broker.get(), api, security, registry);
             kafka = Optional.of(serving);
             started.add(serving);
         } catch (IOException e) {

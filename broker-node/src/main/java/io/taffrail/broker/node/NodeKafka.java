@@ -7,6 +7,7 @@ import io.taffrail.broker.admin.KafkaBatchLimit;
 import io.taffrail.broker.config.KafkaConfig;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.security.NodeSecurity;
+import io.taffrail.broker.server.ApiServer;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,12 +28,12 @@ final class NodeKafka implements AutoCloseable {
         this.broker = broker;
     }
 
-    /** Listens on kafka.listen, which must be set, in front of the node's API at {@code api}. */
+    /** Listens on kafka.listen, which must be set, in front of the node's API. */
     static NodeKafka start(
             KafkaPort.Starter starter,
             NodeConfig config,
             Broker broker,
-            HostPort api,
+            ApiServer api,
             Optional<NodeSecurity> security,
             PrometheusMeterRegistry registry)
             throws IOException {
@@ -40,7 +41,8 @@ final class NodeKafka implements AutoCloseable {
         KafkaPort.Site site =
                 new KafkaPort.Site(
                         config.nodeId(),
-                        reachable(api),
+                        reachable(api.address()),
+                        api::connectLocally,
                         wanted.listen(),
                         wanted.advertised(),
                         wanted.createsTopics(),

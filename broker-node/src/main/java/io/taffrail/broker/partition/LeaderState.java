@@ -155,6 +155,9 @@ public class LeaderState {
 
     /** Returns the committed ISR and the replicas that a pending proposal would add (I3, I7). */
     protected Collection<Integer> maximalIsr() {
+        if (change.proposed().isEmpty()) {
+            return partition.isr();
+        }
         Set<Integer> maximal = new TreeSet<>(partition.isr());
         maximal.addAll(change.proposed());
         return maximal;
@@ -171,7 +174,7 @@ public class LeaderState {
         if (yields()) {
             return false; // what is committed now would be lost
         }
-        List<Long> offsets = new ArrayList<>();
+        List<Long> offsets = new ArrayList<>(inSync());
         for (int member : maximalIsr()) {
             offsets.add(member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0));
         }
@@ -394,7 +397,7 @@ public class LeaderState {
             return;
         }
         List<Integer> wanted = wanted(logStartOffset, now);
-        if (!new TreeSet<>(wanted).equals(new TreeSet<>(partition.isr()))) {
+        if (wanted.size() != inSync() || !partition.isr().containsAll(wanted)) {
             change.begin(partition, wanted, false);
         }
     }
@@ -409,7 +412,7 @@ public class LeaderState {
     }
 
     private List<Integer> wanted(long logStartOffset, long now, long fullDiskLagNanos) {
-        List<Integer> wanted = new ArrayList<>();
+        List<Integer> wanted = new ArrayList<>(inSync());
         for (ReplicaEntry replica : partition.replicas()) {
             int id = replica.brokerId();
             long lag = hasFullDisk(id) ? fullDiskLagNanos : lagNanos;

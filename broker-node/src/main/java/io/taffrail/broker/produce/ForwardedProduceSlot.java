@@ -65,9 +65,9 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
     @Override
     public void take(WriteRequest request) {
         if (closed || ending.isPresent()) {
-            parts.flow().released(request.heapBytes());
+            parts.flow().dropped(request);
         } else if (unanswered.size() >= parts.services().limits().maxInFlight()) {
-            parts.flow().released(request.heapBytes());
+            parts.flow().dropped(request);
             refuse(
                     StatusTranslator.toStatus(
                             ProduceSlot.tooManyInFlight(parts.services().limits())));
@@ -76,7 +76,9 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
             link.send(
                     numberThere,
                     request.withoutOpen(),
+                    request.copyOfSplitBatch(),
                     () -> parts.flow().released(request.heapBytes()));
+            request.loan().end();
         }
     }
 

@@ -3,7 +3,9 @@ package io.taffrail.broker.produce;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.taffrail.api.SplitRequest;
 import io.taffrail.broker.connection.ParsedRequest;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
@@ -13,8 +15,15 @@ sealed interface Inbound<T> extends ParsedRequest {
      * Parsed message.
      *
      * @param raw encoded message. {@code value} consists of views of it and keeps it in memory
+     * @param split present if {@code value} and {@code raw} lack the records of their only batch
+     * @param loan of these records
      */
-    record Message<T>(T value, ByteString raw) implements Inbound<T> {
+    record Message<T>(T value, ByteString raw, Optional<SplitRequest> split, Loan loan)
+            implements Inbound<T> {
+        Message(T value, ByteString raw) {
+            this(value, raw, Optional.empty(), Loan.NONE);
+        }
+
         @Override
         public Optional<MessageLite> parsed() {
             return Optional.of((MessageLite) value);
@@ -22,7 +31,12 @@ sealed interface Inbound<T> extends ParsedRequest {
 
         @Override
         public int bytes() {
-            return raw.size();
+            return raw.size() + (split.isPresent() ? split.get().recordsBytes() : 0);
+        }
+
+        @Override
+        public void discard() {
+            loan.end();
         }
     }
 

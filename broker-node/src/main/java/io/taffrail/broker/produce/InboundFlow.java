@@ -26,7 +26,13 @@ final class InboundFlow {
         waitingBytes += bytes;
     }
 
-    /** Called when a request is in the log or was dropped. */
+    /** Called for a request that no log will get. */
+    void dropped(WriteRequest request) {
+        request.loan().end();
+        released(request.heapBytes());
+    }
+
+    /** Called when a request has been written, refused by its log, or forwarded. */
     void released(long bytes) {
         waitingBytes -= bytes;
     }

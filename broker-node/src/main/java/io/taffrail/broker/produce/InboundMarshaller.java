@@ -6,7 +6,11 @@ import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 import io.grpc.MethodDescriptor;
 import io.taffrail.api.ReceivedMessage;
+import io.taffrail.api.SplitRequest;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
+import io.taffrail.broker.stream.SplitRequestStream;
 import java.io.InputStream;
+import java.util.Optional;
 
 /**
  * Parser of requests. Fields are views of the received bytes, so records are not copied again. That
@@ -25,10 +29,16 @@ final class InboundMarshaller<T extends MessageLite>
 
     @Override
     public Inbound<T> parse(InputStream stream) {
-        ReceivedMessage received = ReceivedMessage.read(stream);
+        return stream instanceof SplitRequestStream split
+                ? parse(split.request().fields(), Optional.of(split.request()), split.loan())
+                : parse(ReceivedMessage.read(stream), Optional.empty(), Loan.NONE);
+    }
+
+    private Inbound<T> parse(ReceivedMessage received, Optional<SplitRequest> split, Loan loan) {
         try {
-            return new Inbound.Message<>(received.parse(parser), received.bytes());
+            return new Inbound.Message<>(received.parse(parser), received.bytes(), split, loan);
         } catch (InvalidProtocolBufferException e) {
+            loan.end();
             return new Inbound.Malformed<>(e.getMessage());
         }
     }

@@ -8,6 +8,7 @@ import io.taffrail.broker.Subscription;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLookup;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import io.taffrail.broker.stream.StreamFailure;
 import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.logstore.AppendResult;
@@ -161,9 +162,9 @@ final class LeaderProduceSlot implements ProduceSlot {
     @Override
     public void take(WriteRequest request) {
         if (isEnding()) {
-            parts.flow().released(request.heapBytes());
+            parts.flow().dropped(request);
         } else if (inFlight() >= parts.services().limits().maxInFlight()) {
-            parts.flow().released(request.heapBytes());
+            parts.flow().dropped(request);
             refuse(
                     StatusTranslator.toStatus(
                             ProduceSlot.tooManyInFlight(parts.services().limits())));
@@ -241,6 +242,24 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private CompletableFuture<AppendTicket> submit(
+            PartitionLeader leader, WriteRequest request, BooleanSupplier wanted) {
+        CompletableFuture<AppendTicket> ticket = checkAndQueue(leader, request, wanted);
+        Loan loan = request.loan();
+        if (!loan.isNone()) {
+            var unused =
+                    ticket.whenComplete(
+                            (answer, thrown) -> {
+                                if (answer instanceof AppendTicket.Accepted) {
+                                    loan.end();
+                                } else { // its write may still be in progress, and may hang
+                                    leader.queues().writes().execute(loan::end);
+                                }
+                            });
+        }
+        return ticket;
+    }
+
+    private CompletableFuture<AppendTicket> checkAndQueue(
             PartitionLeader leader, WriteRequest request, BooleanSupplier wanted) {
         try {
             return leader.submit(
@@ -371,7 +390,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private void discardWaiting() {
-        waiting.forEach(request -> parts.flow().released(request.heapBytes()));
+        waiting.forEach(parts.flow()::dropped);
         waiting.clear();
     }
 

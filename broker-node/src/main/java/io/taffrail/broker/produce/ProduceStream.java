@@ -97,14 +97,15 @@ final class ProduceStream
         }
         Inbound.Message<ProduceRequest> message = (Inbound.Message<ProduceRequest>) inbound;
         if (lifetimeEnd.isPresent()) {
+            message.discard();
             return;
         }
         if (slots.mayUse(message.value().getSlot())) {
-            WriteRequest request =
-                    new WriteRequest(message.value(), message.raw(), services.clock().nanoTime());
+            WriteRequest request = new WriteRequest(message, services.clock().nanoTime());
             flow.received(request.heapBytes());
             checkIds(request);
         } else {
+            message.discard();
             end(
                     StatusTranslator.toStatus(
                             LogFailure.invalidArgument(
@@ -159,7 +160,7 @@ final class ProduceStream
     @Override
     public void onLifetimeEnd(LogFailure why) {
         lifetimeEnd = Optional.of(why);
-        unchecked = Optional.empty();
+        dropUnchecked();
         flow.stop();
         slots.all().forEach(ProduceSlot::stop);
     }
@@ -174,7 +175,7 @@ final class ProduceStream
     @Override
     public void release() {
         writesFinished.complete(null);
-        unchecked = Optional.empty();
+        dropUnchecked();
         writes.remove(this);
         List<ProduceSlot> left = slots.removeAll();
         for (ProduceSlot slot : left) {
@@ -213,7 +214,13 @@ final class ProduceStream
     }
 
     private void onIdsChecked(Optional<LogFailure> refusal) {
-        unchecked.ifPresent(request -> take(request, refusal));
+        Optional<WriteRequest> checked = unchecked;
+        unchecked = Optional.empty(); // first, because the end of the stream would drop it
+        checked.ifPresent(request -> take(request, refusal));
+    }
+
+    private void dropUnchecked() {
+        unchecked.ifPresent(flow::dropped);
         unchecked = Optional.empty();
     }
 
@@ -224,7 +231,7 @@ final class ProduceStream
         if (slot.isPresent()) {
             take(request, slot.get(), broken);
         } else if (!request.opens() && slots.wasClosed(request.slot())) {
-            flow.released(request.heapBytes()); // sent before the client learned that it was closed
+            flow.dropped(request); // sent before the client learned that it was closed
         } else {
             takeFirst(request, broken);
         }
@@ -232,13 +239,13 @@ final class ProduceStream
 
     private void take(WriteRequest request, ProduceSlot slot, Optional<LogFailure> broken) {
         if (broken.isPresent()) {
-            flow.released(request.heapBytes());
+            flow.dropped(request);
             slot.refuse(StatusTranslator.toStatus(broken.get()));
         } else if (request.hasRecords()) {
             services.observer().received(request.bytes());
             slot.take(request);
         } else {
-            flow.released(request.heapBytes());
+            flow.dropped(request);
         }
     }
 
@@ -247,7 +254,7 @@ final class ProduceStream
         try {
             terms = terms(request, broken);
         } catch (RefusedException e) {
-            flow.released(request.heapBytes());
+            flow.dropped(request);
             closed(request.slot(), StatusTranslator.toStatus(e.failure()));
             return;
         }

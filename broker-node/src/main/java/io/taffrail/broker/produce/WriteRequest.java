@@ -3,9 +3,11 @@ package io.taffrail.broker.produce;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.RecordBatchTranslator;
+import io.taffrail.api.SplitRequest;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.broker.connection.ParsedSize;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
@@ -19,50 +21,65 @@ import java.util.function.IntUnaryOperator;
 /**
  * Request of a Produce stream.
  *
- * @param message parsed request; its records are views of {@code raw}
- * @param raw encoded request
  * @param receivedNanos time of arrival
  * @param heapBytes approximate memory of the request. With tiny fields, it is far more than its
  *     size
  */
-record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, long heapBytes) {
-    WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos) {
+record WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos, long heapBytes) {
+    WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos) {
         this(
-                message,
-                raw,
+                received,
                 receivedNanos,
-                raw.size() + ParsedSize.of(raw, ProduceRequest.getDescriptor()));
+                received.bytes() + ParsedSize.of(received.raw(), ProduceRequest.getDescriptor()));
+    }
+
+    /** Returns the parsed fields. Only {@link #batches} is sure to have the records. */
+    ProduceRequest message() {
+        return received.value();
     }
 
     int bytes() {
-        return raw.size();
+        return received.bytes();
+    }
+
+    /** Returns the loan of the records, which must last until the log has stopped reading them. */
+    Loan loan() {
+        return received.loan();
     }
 
     /**
      * Returns the memory that a slot keeps of this request. Unknown options are views of all of it.
      */
     long keptBytes() {
-        return message.getOpen().getUnknownFields().asMap().isEmpty() ? 0 : heapBytes;
+        return message().getOpen().getUnknownFields().asMap().isEmpty() ? 0 : heapBytes;
     }
 
     /**
      * Returns the request as it is forwarded: as it arrived, but without the part that opens the
-     * slot.
+     * slot, and without {@link #copyOfSplitBatch}.
      */
     ByteString withoutOpen() {
-        return opens() ? message.toBuilder().clearOpen().build().toByteString() : raw;
+        if (received.split().isPresent()) {
+            return message().toBuilder().clearOpen().clearBatches().build().toByteString();
+        }
+        return opens() ? message().toBuilder().clearOpen().build().toByteString() : received.raw();
+    }
+
+    /** Returns the encoded batch whose records {@link #message} lacks, or no bytes. */
+    ByteString copyOfSplitBatch() {
+        return received.split().map(SplitRequest::copyOfBatch).orElse(ByteString.EMPTY);
     }
 
     int slot() {
-        return message.getSlot();
+        return message().getSlot();
     }
 
     boolean opens() {
-        return message.hasOpen();
+        return message().hasOpen();
     }
 
     boolean hasRecords() {
-        return message.getRecordsCount() > 0 || message.getBatchesCount() > 0;
+        return message().getRecordsCount() > 0 || message().getBatchesCount() > 0;
     }
 
     /**
@@ -71,7 +88,7 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
      * @param slotIsOpen true if an earlier request opened the slot
      */
     Optional<LogFailure> brokenRule(boolean slotIsOpen) {
-        if (message.getPartsCount() > 0) {
+        if (message().getPartsCount() > 0) {
             return broken("parts", "must not be set in a part, or together with another field");
         }
         if (slotIsOpen && opens()) {
@@ -80,18 +97,18 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
         if (!slotIsOpen && !opens()) {
             return broken("open", "must be set in the first request of a slot");
         }
-        if (message.getRecordsCount() > 0 && message.getBatchesCount() > 0) {
+        if (message().getRecordsCount() > 0 && message().getBatchesCount() > 0) {
             return broken("records", "must not be set together with batches");
         }
-        if (!hasRecords() && message.hasExpectedBaseOffset()) {
+        if (!hasRecords() && message().hasExpectedBaseOffset()) {
             return broken("expected_base_offset", "must not be set without records or batches");
         }
-        if (message.hasBaseSequence() && message.getRecordsCount() == 0) {
+        if (message().hasBaseSequence() && message().getRecordsCount() == 0) {
             return broken(
                     "base_sequence",
                     "must not be set without records, because each batch has its own");
         }
-        if (message.getBaseSequence() < 0) {
+        if (message().getBaseSequence() < 0) {
             return broken("base_sequence", "must not be negative");
         }
         if (!hasRecords() && !opens()) {
@@ -117,7 +134,7 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
     }
 
     private boolean hasCompressedBatch() {
-        for (RecordBatch batch : message.getBatchesList()) {
+        for (RecordBatch batch : message().getBatchesList()) {
             int codec = batch.getCompressionValue();
             if (codec != 0 && codec != Compression.NONE.id()) {
                 return true;
@@ -127,15 +144,15 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
     }
 
     OptionalLong expectedBaseOffset() {
-        return message.hasExpectedBaseOffset()
-                ? OptionalLong.of(message.getExpectedBaseOffset())
+        return message().hasExpectedBaseOffset()
+                ? OptionalLong.of(message().getExpectedBaseOffset())
                 : OptionalLong.empty();
     }
 
     /** Returns the number of records according to the batch headers. The log checks them. */
     private int recordCount() {
-        int records = message.getRecordsCount();
-        for (RecordBatch batch : message.getBatchesList()) {
+        int records = message().getRecordsCount();
+        for (RecordBatch batch : message().getBatchesList()) {
             records += batch.getRecordCount();
         }
         return records;
@@ -149,16 +166,16 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
      */
     List<ProducedBatch> batches(SlotTerms terms, int maxBatchBytes, long nowMs)
             throws RefusedException {
-        if (message.getRecordsCount() == 0) {
+        if (message().getRecordsCount() == 0) {
             return clientsBatches();
         }
         PlainRecords records =
                 new PlainRecords(
-                        message.getRecordsList(),
+                        message().getRecordsList(),
                         IntUnaryOperator.identity(),
-                        message.getRecordsCount(),
+                        message().getRecordsCount(),
                         producer(terms),
-                        message.hasExpectedBaseOffset(),
+                        message().hasExpectedBaseOffset(),
                         nowMs);
         return records.batches(maxBatchBytes);
     }
@@ -166,11 +183,11 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
     /** Returns the producer that the slot was opened for, and the sequence of the first record. */
     private ProducerSequence producer(SlotTerms terms) throws RefusedException {
         boolean idempotent = terms.open().getProducerId() != 0;
-        if (idempotent && !message.hasBaseSequence()) {
+        if (idempotent && !message().hasBaseSequence()) {
             throw RefusedException.invalidArgument(
                     "base_sequence", "must be set, because the slot was opened with a producer_id");
         }
-        if (!idempotent && message.hasBaseSequence()) {
+        if (!idempotent && message().hasBaseSequence()) {
             throw RefusedException.invalidArgument(
                     "base_sequence", "must not be set, because the slot has no producer_id");
         }
@@ -178,16 +195,19 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
                 ? new ProducerSequence(
                         terms.open().getProducerId(),
                         terms.open().getProducerEpoch(),
-                        message.getBaseSequence())
+                        message().getBaseSequence())
                 : ProducerSequence.NONE;
     }
 
     private List<ProducedBatch> clientsBatches() throws RefusedException {
-        List<ProducedBatch> batches = new ArrayList<>(message.getBatchesCount());
-        for (RecordBatch batch : message.getBatchesList()) {
+        List<ProducedBatch> batches = new ArrayList<>(message().getBatchesCount());
+        for (RecordBatch batch : message().getBatchesList()) {
             try {
-                ProducedBatch sent = RecordBatchTranslator.toModel(batch);
-                batches.add(message.getAnyFirstSequence() ? sent.withAnyFirstSequence() : sent);
+                ProducedBatch sent =
+                        received.split().isPresent()
+                                ? received.split().get().batch()
+                                : RecordBatchTranslator.toModel(batch);
+                batches.add(message().getAnyFirstSequence() ? sent.withAnyFirstSequence() : sent);
             } catch (RefusedException e) {
                 throw new RefusedException(locate(e.failure(), batches.size()));
             }
@@ -203,7 +223,7 @@ record WriteRequest(ProduceRequest message, ByteString raw, long receivedNanos, 
     }
 
     private String fieldOfBatch(int batch, Optional<String> within) {
-        if (message.getRecordsCount() > 0) {
+        if (message().getRecordsCount() > 0) {
             return "records"; // the broker built the batch
         }
         return "batches[" + batch + "]" + within.map(field -> "." + field).orElse("");

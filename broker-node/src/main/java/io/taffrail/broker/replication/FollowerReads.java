@@ -22,11 +22,13 @@ import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -217,8 +219,9 @@ final class FollowerReads implements ReadableReplica {
     }
 
     @Override
-    public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
-        return log.readRecent(fromOffset, Math.min(endOffset, highWatermark), maxBytes);
+    public Optional<RecentEntries> readRecent(
+            long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
+        return log.readRecent(fromOffset, Math.min(endOffset, highWatermark), maxBytes, memory);
     }
 
     @Override

@@ -609,7 +609,8 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     private long offeredEndOffset() {
-        return offered.map(OffsetAndEpoch::offset).orElse(Long.MAX_VALUE);
+        Optional<OffsetAndEpoch> end = offered;
+        return end.isPresent() ? end.get().offset() : Long.MAX_VALUE;
     }
 
     private void highWatermark(long offset) {

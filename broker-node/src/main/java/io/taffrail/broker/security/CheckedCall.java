@@ -65,6 +65,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private volatile Rights reviewed;
     private Future<?> delay = CompletableFuture.completedFuture(null);
     private volatile boolean halfClosed; // only then does a unary handler act
+    private Q delayed; // by the quota; null if there is none
     private long usedBytes;
     private boolean first = true;
     private boolean hasSlots;
@@ -127,6 +128,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     @Override
     public void onMessage(Q request) {
         if (responses.hasEnded()) {
+            ParsedRequest.discard(request);
             return;
         }
         Optional<MessageLite> message =
@@ -142,6 +144,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         hasSlots |= slot != 0;
         Optional<Permission> missing = missing(needed);
         if (missing.isPresent()) {
+            ParsedRequest.discard(request);
             deny(slot, caller.lacks(missing.get()));
         } else {
             remember(needed);
@@ -211,6 +214,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         try {
             nanos = accounts.of(caller).throttle().admit(rate, bytes);
         } catch (RefusedException e) {
+            ParsedRequest.discard(request);
             refuse(e.failure());
             return;
         }
@@ -220,6 +224,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
             return;
         }
         events.pause();
+        delayed = request;
         memory.set(usedBytes + bytes);
         delay = link.later(nanos, () -> events.resume(() -> pass(request, message)));
     }
@@ -229,7 +234,10 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     }
 
     private void pass(Q request, MessageLite message) {
-        if (!responses.hasEnded()) {
+        delayed = null;
+        if (responses.hasEnded()) {
+            ParsedRequest.discard(request);
+        } else {
             memory.set(usedBytes);
             access.change()
                     .flatMap(part -> part.apply(message))
@@ -359,6 +367,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         }
         released = true;
         delay.cancel(false);
+        ParsedRequest.discard(delayed);
         paced.ifPresent(PacedCall::release);
         memory.set(0);
         auditChange(Status.CANCELLED);

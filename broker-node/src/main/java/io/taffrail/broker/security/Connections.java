@@ -82,6 +82,11 @@ final class Connections {
         return link;
     }
 
+    /** Returns the state of a connection that another server reads. Its calls count as proxied. */
+    Link openLocal(Channel channel) {
+        return new Link(channel);
+    }
+
     /** State of a connection. Belongs to its event loop. */
     final class Link {
         private final Channel channel;

@@ -70,6 +70,11 @@ final class Gate implements ApiSecurity {
     }
 
     @Override
+    public void onLocalConnection(Channel channel, Attributes.Builder attributes) {
+        attributes.set(Connections.KEY, connections.openLocal(channel));
+    }
+
+    @Override
     public void onHandshake(Attributes attributes, SSLSession session) {
         var unused =
                 authenticator

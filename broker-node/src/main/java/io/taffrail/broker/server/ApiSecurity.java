@@ -23,6 +23,12 @@ public interface ApiSecurity extends ServerInterceptor {
     /** Called before a connection is read. May add attributes for its calls. */
     void onConnection(Channel channel, Attributes.Builder attributes);
 
+    /**
+     * Called for a client of another server in this process, which reads that connection and limits
+     * it. May add attributes for the client's calls.
+     */
+    void onLocalConnection(Channel channel, Attributes.Builder attributes);
+
     /** Called when the TLS handshake of a connection with these attributes has succeeded. */
     void onHandshake(Attributes attributes, SSLSession session);
 

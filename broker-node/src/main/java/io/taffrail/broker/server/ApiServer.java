@@ -8,6 +8,7 @@ import io.grpc.BindableService;
 import io.grpc.Server;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServerStreamTracer;
 import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.ChannelzService;
@@ -18,6 +19,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.taffrail.api.transport.SocketOptions;
@@ -29,6 +31,7 @@ import io.taffrail.broker.connection.ProxiedCalls;
 import io.taffrail.broker.connection.Redirects;
 import io.taffrail.broker.connection.SilenceLimit;
 import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.stream.ReceiveBuffers;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -74,7 +77,9 @@ public final class ApiServer implements AutoCloseable {
     private final PendingCalls pending;
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
+    private final ReceiveBuffers buffers;
     private final Server server;
+    private final LocalApi local;
 
     private ApiServer(
             HostPort listen,
@@ -88,6 +93,7 @@ public final class ApiServer implements AutoCloseable {
         this.plan = plan;
         this.memory = new ClientMemory(plan);
         this.pending = new PendingCalls(plan.pendingCallBytes(), eventLoops.timer());
+        this.buffers = new ReceiveBuffers(plan.receiveBufferBytes());
         this.security = security;
         this.clusterIdCheck = new ClusterIdCheck(services.clusterId());
         this.connections =
@@ -102,8 +108,9 @@ public final class ApiServer implements AutoCloseable {
                         eventLoops.timer(),
                         () -> ThreadLocalRandom.current().nextLong());
         NettyServerBuilder builder = transport(listen, allocator);
-        for (ServerServiceDefinition service : services.api()) {
-            builder.addService(guarded(service));
+        List<ServerServiceDefinition> api = services.api().stream().map(this::guarded).toList();
+        for (ServerServiceDefinition service : api) {
+            builder.addService(service);
             healthNames.add(service.getServiceDescriptor().getName());
         }
         for (BindableService service : services.internal()) {
@@ -116,13 +123,26 @@ public final class ApiServer implements AutoCloseable {
             builder.addService(
                     guarded(ServerInterceptors.intercept(service, EndsWithConnection.always())));
         }
-        builder.intercept(new UncaughtExceptions());
+        UncaughtExceptions uncaught = new UncaughtExceptions();
+        CallCounting counting = new CallCounting(observer, Clock.SYSTEM);
+        builder.intercept(uncaught);
         ResetLimit resets = new ResetLimit(limits.maxStreamsPerConnection(), Clock.SYSTEM);
         builder.addTransportFilter(resets).intercept(resets);
         builder.intercept(new ProxiedCalls(limits.proxies(), limits.maxConnectionsPerAddress()));
         // Added last, so it runs first and also counts the answers of the other interceptor.
-        builder.intercept(new CallCounting(observer, Clock.SYSTEM));
+        builder.intercept(counting);
         this.server = builder.build();
+        this.local =
+                new LocalApi(
+                        api.stream()
+                                .map(
+                                        service ->
+                                                ServerInterceptors.intercept(
+                                                        service, uncaught, counting))
+                                .toList(),
+                        new LocalCall.Limits(requestSizes(), lifetimes),
+                        memory,
+                        security);
         setServing(false);
     }
 
@@ -160,7 +180,13 @@ public final class ApiServer implements AutoCloseable {
         ServerServiceDefinition service = ServerInterceptors.intercept(handlers, clusterIdCheck);
         return MalformedRequests.refusedBefore(
                 security.map(gate -> ServerInterceptors.intercept(service, gate)).orElse(service),
-                limits.maxRequestBytes());
+                limits.maxRequestBytes(),
+                buffers);
+    }
+
+    private ServerStreamTracer.Factory requestSizes() {
+        return RequestSize.limitedTo(
+                limits.maxRequestBytes(), plan.maxParsedRequestBytes(), pending);
     }
 
     private NettyServerBuilder transport(HostPort listen, ByteBufAllocator allocator) {
@@ -175,9 +201,7 @@ public final class ApiServer implements AutoCloseable {
                 .channelFactory(this::listeningChannel)
                 .withChildOption(ChannelOption.ALLOCATOR, allocator)
                 .maxInboundMessageSize(Integer.MAX_VALUE) // RequestSize limits it instead
-                .addStreamTracerFactory(
-                        RequestSize.limitedTo(
-                                limits.maxRequestBytes(), plan.maxParsedRequestBytes(), pending))
+                .addStreamTracerFactory(requestSizes())
                 .maxConcurrentCallsPerConnection(limits.maxStreamsPerConnection())
                 .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
                 .keepAliveTimeout(PING_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -233,6 +257,15 @@ public final class ApiServer implements AutoCloseable {
     public HostPort address() {
         InetSocketAddress bound = (InetSocketAddress) server.getListenSockets().get(0);
         return new HostPort(bound.getAddress().getHostAddress(), bound.getPort());
+    }
+
+    /**
+     * Returns a channel to the services for clients, for calls on behalf of a connection that
+     * another server in this process has accepted. Call it on that connection's event loop, after
+     * adding its TLS handler. The calls run on that loop, as {@link LocalCall} describes.
+     */
+    public io.grpc.Channel connectLocally(Channel client) {
+        return local.connect(client);
     }
 
     /** Sets the answer to health checks, for the node as a whole and for each service. */

@@ -14,6 +14,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.Parts;
 import io.taffrail.broker.connection.CallEnd;
+import io.taffrail.broker.stream.ReceiveBuffers;
 import java.util.Optional;
 
 /**
@@ -29,13 +30,16 @@ final class MalformedRequests {
      *
      * @param maxBytes maximum size of a request
      */
-    static ServerServiceDefinition refusedBefore(ServerServiceDefinition service, int maxBytes) {
+    static ServerServiceDefinition refusedBefore(
+            ServerServiceDefinition service, int maxBytes, ReceiveBuffers buffers) {
         ServiceDescriptor named = service.getServiceDescriptor();
         ServiceDescriptor.Builder descriptor =
                 ServiceDescriptor.newBuilder(named.getName())
                         .setSchemaDescriptor(named.getSchemaDescriptor());
         var guarded =
-                service.getMethods().stream().map(method -> guarded(method, maxBytes)).toList();
+                service.getMethods().stream()
+                        .map(method -> guarded(method, maxBytes, buffers))
+                        .toList();
         guarded.forEach(method -> descriptor.addMethod(method.getMethodDescriptor()));
         ServerServiceDefinition.Builder built = ServerServiceDefinition.builder(descriptor.build());
         guarded.forEach(built::addMethod);
@@ -43,7 +47,7 @@ final class MalformedRequests {
     }
 
     private static <Q, R> ServerMethodDefinition<?, ?> guarded(
-            ServerMethodDefinition<Q, R> definition, int maxBytes) {
+            ServerMethodDefinition<Q, R> definition, int maxBytes, ReceiveBuffers buffers) {
         MethodDescriptor<Q, R> method = definition.getMethodDescriptor();
         ServerCallHandler<Q, R> handler = definition.getServerCallHandler();
         ServerCallHandler<Received<Q>, R> guard =
@@ -55,7 +59,7 @@ final class MalformedRequests {
                 };
         return ServerMethodDefinition.create(
                 method.toBuilder(
-                                Received.marshaller(method, maxBytes),
+                                new RequestMarshaller<>(method, buffers),
                                 method.getResponseMarshaller())
                         .build(),
                 guard);

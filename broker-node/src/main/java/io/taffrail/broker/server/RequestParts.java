@@ -8,6 +8,7 @@ import io.grpc.protobuf.ProtoMethodDescriptorSupplier;
 import io.taffrail.api.Parts;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.stream.HandOvers;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.function.Consumer;
@@ -19,12 +20,13 @@ import java.util.function.Consumer;
  */
 final class RequestParts<Q> {
     /** Estimated heap of a part without its bytes. */
-    static final int PART_BYTES = 64;
+    static final int PART_BYTES = 96;
 
     private final ServerCall<Received<Q>, ?> call;
     private final ClientMemory.Holding memory;
     private Consumer<Received<Q>> receiver = request -> {};
     private Iterator<Received<Q>> waiting = Collections.emptyIterator();
+    private Loan loan = Loan.NONE; // of the parts that wait
     private Runnable halfClose; // null unless it waits behind parts
     private long wanted; // by the handler
     private boolean requested; // of gRPC
@@ -56,6 +58,7 @@ final class RequestParts<Q> {
         requested = false;
         if (message instanceof Received.Merged<Q> merged) {
             waiting = merged.parts();
+            loan = merged.loan();
             memory.set(merged.heapBytes());
         } else {
             waiting = Iterators.singletonIterator(message);
@@ -72,7 +75,13 @@ final class RequestParts<Q> {
     /** Drops the parts that wait, because the call has ended. */
     void release() {
         over = true;
+        forgetParts();
+    }
+
+    private void forgetParts() {
         waiting = Collections.emptyIterator();
+        loan.end();
+        loan = Loan.NONE;
         memory.set(0);
     }
 
@@ -89,8 +98,7 @@ final class RequestParts<Q> {
         if (over || waiting.hasNext()) {
             return;
         }
-        waiting = Collections.emptyIterator();
-        memory.set(0);
+        forgetParts();
         if (halfClose != null) {
             over = true;
             halfClose.run();

@@ -137,7 +137,7 @@ final class RequestSize extends ServerStreamTracer {
         memory.set(closed ? 0 : headerBytes + bytes + 2 * keptBytes); // as received, and parsed
     }
 
-    private synchronized void admit(
+    private synchronized void take(
             MethodDescriptor<?, ?> method, long encodedBytes, long parsedBytes) {
         if (!ended) {
             admittedBytes += pending.admit(method, encodedBytes, parsedBytes);
@@ -166,33 +166,37 @@ final class RequestSize extends ServerStreamTracer {
     }
 
     /**
-     * Reads a message of the current call, which may then be parsed.
+     * Returns the stream of a message, which throws if decompressing makes it too large.
      *
-     * @throws StatusRuntimeException if decompressing or parsing makes it too large, or the node
-     *     has no room for it now
+     * @throws StatusRuntimeException if the connection is being closed for its memory
      */
-    static ReceivedMessage limited(
-            InputStream message, MethodDescriptor<?, ?> method, int maxBytes) {
-        if (ofCurrentCall().memory.isEvicted()) {
+    InputStream limited(InputStream message) {
+        if (memory.isEvicted()) {
             throw Status.RESOURCE_EXHAUSTED.asRuntimeException();
         }
-        ReceivedMessage received =
-                ReceivedMessage.read(
-                        message instanceof KnownLength ? message : new Limited(message, maxBytes));
-        if (received.bytes().size() > SMALL_BYTES
+        return message instanceof KnownLength ? message : new Limited(message, maxBytes);
+    }
+
+    /**
+     * Allows a request to be parsed.
+     *
+     * @throws StatusRuntimeException if parsing makes it too large, or the node has no room for it
+     *     now
+     */
+    void admit(ReceivedMessage request, MethodDescriptor<?, ?> method) {
+        if (request.size() > SMALL_BYTES
                 && method.getSchemaDescriptor() instanceof ProtoMethodDescriptorSupplier schema) {
             long parsedBytes =
-                    ParsedSize.of(received.bytes(), schema.getMethodDescriptor().getInputType());
-            if (parsedBytes > ofCurrentCall().maxParsedBytes) {
+                    ParsedSize.of(request.bytes(), schema.getMethodDescriptor().getInputType());
+            if (parsedBytes > maxParsedBytes) {
                 throw StatusTranslator.toException(
                         LogFailure.of(
                                 LogError.REQUEST_TOO_LARGE,
                                 "a message of this call has too many fields or too much text for this node's heap (-Xmx); send less at a time"));
             }
-            ofCurrentCall().admit(method, received.bytes().size(), parsedBytes);
-            ofCurrentCall().inboundUncompressedSize(parsedBytes);
+            take(method, request.size(), parsedBytes);
+            inboundUncompressedSize(parsedBytes);
         }
-        return received;
     }
 
     private static final class Limited extends FilterInputStream {

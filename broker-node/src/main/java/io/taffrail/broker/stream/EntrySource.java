@@ -19,9 +19,14 @@ public interface EntrySource {
      */
     ByteBuf take(LogSlice slice) throws IOException;
 
+    /** Returns an empty buffer of exactly this size. The caller releases it. */
+    default ByteBuf allocate(int bytes) {
+        return Unpooled.wrappedBuffer(new byte[bytes]).clear();
+    }
+
     /** Returns a copy of entries that are in memory. The caller releases it. */
     default ByteBuf copyOf(ByteBuffer entries) {
-        return Unpooled.copiedBuffer(entries);
+        return allocate(entries.remaining()).writeBytes(entries.duplicate());
     }
 
     /** Returns a source that copies to the heap. */
@@ -39,7 +44,7 @@ public interface EntrySource {
             @Override
             public ByteBuf take(LogSlice slice) throws IOException {
                 try (slice) {
-                    ByteBuf bytes = pool.directBuffer(slice.bytes(), slice.bytes());
+                    ByteBuf bytes = allocate(slice.bytes());
                     boolean complete = false;
                     try {
                         ByteBuffer target = bytes.internalNioBuffer(0, slice.bytes());
@@ -56,9 +61,8 @@ public interface EntrySource {
             }
 
             @Override
-            public ByteBuf copyOf(ByteBuffer entries) {
-                return pool.directBuffer(entries.remaining(), entries.remaining())
-                        .writeBytes(entries);
+            public ByteBuf allocate(int bytes) {
+                return pool.directBuffer(bytes, bytes);
             }
         };
     }

@@ -76,6 +76,15 @@ final class ResponseBytes extends InputStream implements KnownLength, Drainable 
 
     @Override
     public int read(byte[] into, int offset, int length) throws IOException {
+        int bytes = answer.serializedBytes();
+        if (plain == null
+                && !drained
+                && 0 < bytes
+                && bytes <= length
+                && answer.copyTo(into, offset)) {
+            drained = true;
+            return bytes;
+        }
         return plain().read(into, offset, length);
     }
 

@@ -2,11 +2,13 @@
 package io.taffrail.broker.stream;
 
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.Parts;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -20,7 +22,8 @@ public final class StreamResponse implements AutoCloseable {
     private ByteBuf entries; // null if there are none, or they were handed over
     private ByteBudget.Charge charge; // null if there is none, or it was handed over
 
-    private List<StreamResponse> parts = List.of();
+    // Unlike List.of(), this list allocates no iterators.
+    private List<StreamResponse> parts = Collections.emptyList();
 
     private StreamResponse(MessageLite header, ByteBuf entries, ByteBudget.Charge charge) {
         this.header = header;
@@ -101,6 +104,23 @@ public final class StreamResponse implements AutoCloseable {
             entries.getBytes(entries.readerIndex(), target, entries.readableBytes());
             releaseEntries();
         }
+    }
+
+    /**
+     * Copies the whole response into an array that has room for it, and releases the entries.
+     * Returns false instead if the response has parts, or its entries are in a file.
+     */
+    boolean copyTo(byte[] target, int at) throws IOException {
+        if (!parts.isEmpty() || entries instanceof FileEntries) {
+            return false;
+        }
+        int headerBytes = header.getSerializedSize();
+        header.writeTo(CodedOutputStream.newInstance(target, at, headerBytes));
+        if (entries != null) {
+            entries.getBytes(entries.readerIndex(), target, at + headerBytes, entryBytes());
+            releaseEntries();
+        }
+        return true;
     }
 
     int entryBytes() {

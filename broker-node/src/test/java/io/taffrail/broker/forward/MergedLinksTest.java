@@ -129,8 +129,8 @@ class MergedLinksTest {
         link.start();
         leader.link.onHeaders(takesParts ? Parts.allowed() : new Metadata());
 
-        link.send(1, ByteString.EMPTY, () -> {});
-        link.send(2, ByteString.EMPTY, () -> {});
+        link.send(1, ByteString.EMPTY, ByteString.EMPTY, () -> {});
+        link.send(2, ByteString.EMPTY, ByteString.EMPTY, () -> {});
         endTurn();
 
         List<ProduceRequest> messages = new ArrayList<>();

@@ -144,6 +144,11 @@ record MemoryPage(MemoryPlan plan) {
                         size(Math.min(FetchLimits.DEFAULT.heldBytes(), plan.fetchBufferBytes())),
                         "clients with unread responses wait")
                 + row(
+                        "outside that sum: records that wait for their write, from producers and from leaders, half each",
+                        "1/16 of the direct memory, at most 64 MiB",
+                        size(2 * plan.receiveBufferBytes()),
+                        "they wait in the heap, which is slower")
+                + row(
                         "arenas of the pool of buffers, which keep some memory for reuse",
                         "one for each "
                                 + size(plan.directBytes() / plan.maxDirectArenas())
@@ -205,7 +210,7 @@ record MemoryPage(MemoryPlan plan) {
         To leave more room, raise the heap and keep the settings of the first table and `-XX:MaxDirectMemorySize` at fixed values.
 
         The sums leave out the table of requests, and memory whose size does not follow the heap: the keys of a compaction (up to 64 MiB),
-        appends that wait for the journal, replication, Raft, and the node's own objects.
+        appends that wait for their write or for the journal, replication, Raft, and the node's own objects.
         """;
     }
 

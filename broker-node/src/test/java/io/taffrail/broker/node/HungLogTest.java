@@ -10,9 +10,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.protobuf.ByteString;
+import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
+import io.grpc.stub.ClientCalls;
+import io.taffrail.api.ProduceFrame;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.Anchor;
@@ -43,7 +46,9 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.testing.HangingFiles;
 import io.taffrail.logstore.files.NioFileSystem;
+import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.Partitioner;
+import io.taffrail.model.batch.RecordBatchBuilder;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -220,6 +225,53 @@ class HungLogTest {
         assertThat(produce.read().getAcksList()).hasSize(1);
         assertThatThrownBy(produce::read).hasMessageContaining("offset 77");
         assertThat(append("ordered", 1).get().getPlaces(0).getOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void aHungWriteKeepsItsRecordsAfterItsRequestHasExpired() throws Exception {
+        createWithARecord("expired");
+        Future<?> hangs = FILES.hang(WRITE, "expired-0");
+        byte[] value = "kept".repeat(10_000).getBytes(UTF_8);
+
+        assertThatThrownBy(() -> produceBatch("expired", 500, value))
+                .hasMessageContaining("may still store them");
+        hangs.get();
+        for (int i = 0; i < 5; i++) {
+            produceBatch("sound", 0, new byte[value.length]); // would get the same memory
+        }
+        FILES.release();
+
+        append("expired", 1).get();
+        ReadRequest all =
+                ReadRequest.newBuilder()
+                        .setTopic("expired")
+                        .setStart(StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_EARLIEST))
+                        .build();
+        assertThat(log().read(all).get().getRecords(1).getValue().toByteArray()).isEqualTo(value);
+    }
+
+    /** Sends a batch in its stored layout, as the client packages do, and waits for its answer. */
+    private static void produceBatch(String topic, int timeoutMs, byte[] value) throws Exception {
+        var produce =
+                ClientCalls.blockingBidiStreamingCall(
+                        channel,
+                        ProduceFrame.METHOD,
+                        CallOptions.DEFAULT.withDeadlineAfter(20, SECONDS));
+        produce.write(
+                ProduceFrame.of(
+                        ProduceRequest.newBuilder()
+                                .setOpen(
+                                        ProduceOpen.newBuilder()
+                                                .setTopic(topic)
+                                                .setTimeoutMs(timeoutMs))
+                                .build(),
+                        new RecordBatchBuilder(Compression.NONE)
+                                .append(System.currentTimeMillis(), null, value, List.of())
+                                .build()));
+        produce.halfClose();
+        while (produce.read() != null) {
+            // until the stream ends
+        }
     }
 
     @Test

@@ -15,6 +15,7 @@ public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
                         new NodeSettings(
                                 site.brokerId(),
                                 site.api(),
+                                site.localApi(),
                                 site.listen(),
                                 site.advertised(),
                                 site.createsTopics(),

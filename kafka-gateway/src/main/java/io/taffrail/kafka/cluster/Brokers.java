@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
+import io.grpc.MethodDescriptor;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
-import io.netty.channel.EventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslContext;
+import io.netty.util.concurrent.EventExecutor;
 import io.taffrail.api.transport.Reconnection;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.model.HostPort;
@@ -56,12 +60,17 @@ public final class Brokers implements AutoCloseable {
     private final List<Broker> all;
     private int current;
 
-    /** Creates the connections without opening them. The threads must run until {@link #close}. */
+    /**
+     * Creates the connections without opening them.
+     *
+     * @param threads event loops that get a connection for records. They must run until {@link
+     *     #close}
+     */
     public Brokers(
             List<HostPort> addresses,
             Optional<SslContext> tls,
             int maxMessageBytes,
-            EventLoopGroup threads) {
+            Iterable<EventExecutor> threads) {
         this.all =
                 addresses.stream()
                         .map(
@@ -72,7 +81,8 @@ public final class Brokers implements AutoCloseable {
                         .toList();
     }
 
-    private static Broker broker(Supplier<NettyChannelBuilder> channels, EventLoopGroup threads) {
+    private static Broker broker(
+            Supplier<NettyChannelBuilder> channels, Iterable<EventExecutor> threads) {
         Map<Executor, ManagedChannel> records = new HashMap<>();
         for (Executor thread : threads) {
             records.put(
@@ -102,6 +112,22 @@ public final class Brokers implements AutoCloseable {
         all.stream()
                 .flatMap(Broker::channels)
                 .forEach(channel -> Reconnection.prepare(channel).getState(true));
+    }
+
+    /** Returns the channel for the records of a thread's clients. It follows the broker in use. */
+    public Channel recordsOn(Executor thread) {
+        return new Channel() {
+            @Override
+            public <Q, R> ClientCall<Q, R> newCall(
+                    MethodDescriptor<Q, R> method, CallOptions options) {
+                return current().records().get(thread).newCall(method, options);
+            }
+
+            @Override
+            public String authority() {
+                return current().calls().authority();
+            }
+        };
     }
 
     /** Returns the broker in use, or the next one that is connected. */

@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.ClientCall;
-import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
@@ -35,21 +35,32 @@ public final class Caller {
     private static final Duration RETRIES = Duration.ofSeconds(8);
 
     private final Brokers brokers;
+    private final Channel records;
     private final Supplier<Optional<String>> authorization;
     private final String principal;
     private final Executor thread;
 
-    /** Creates a caller without a principal of its own. */
-    public Caller(Brokers brokers, Supplier<Optional<String>> authorization, Executor thread) {
-        this(brokers, authorization, "", thread);
+    /**
+     * Creates a caller without a principal of its own.
+     *
+     * @param records channel for streams of records, which belongs to {@code thread}
+     */
+    public Caller(
+            Brokers brokers,
+            Channel records,
+            Supplier<Optional<String>> authorization,
+            Executor thread) {
+        this(brokers, records, authorization, "", thread);
     }
 
     private Caller(
             Brokers brokers,
+            Channel records,
             Supplier<Optional<String>> authorization,
             String principal,
             Executor thread) {
         this.brokers = brokers;
+        this.records = records;
         this.authorization = authorization;
         this.principal = principal;
         this.thread = thread;
@@ -58,12 +69,14 @@ public final class Caller {
     /** Returns the caller that presents a token, once a broker has accepted it. */
     public CompletableFuture<Caller> authenticate(String bearer) {
         Supplier<Optional<String>> fixed = () -> Optional.of("Bearer " + bearer);
-        return new Caller(brokers, fixed, thread)
+        return new Caller(brokers, records, fixed, thread)
                 .call(
                         AdminServiceGrpc.getDescribeCallerMethod(),
                         DescribeCallerRequest.getDefaultInstance())
                 .thenApply(
-                        described -> new Caller(brokers, fixed, described.getPrincipal(), thread));
+                        described ->
+                                new Caller(
+                                        brokers, records, fixed, described.getPrincipal(), thread));
     }
 
     /** Returns the name that a broker has confirmed, or an empty text. */
@@ -72,7 +85,7 @@ public final class Caller {
     }
 
     public Caller on(Executor other) {
-        return new Caller(brokers, authorization, principal, other);
+        return new Caller(brokers, records, authorization, principal, other);
     }
 
     public <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -124,11 +137,11 @@ public final class Caller {
     /** Makes a frequent call on the connection of the records, which saves a change of thread. */
     <Q, R> CompletableFuture<R> callBesideRecords(
             MethodDescriptor<Q, R> method, Q request, Duration timeout) {
-        return call(brokers.current().records().get(thread), method, request, timeout, () -> {});
+        return call(records, method, request, timeout, () -> {});
     }
 
     private <Q, R> CompletableFuture<R> call(
-            ManagedChannel channel,
+            Channel channel,
             MethodDescriptor<Q, R> method,
             Q request,
             Duration timeout,
@@ -162,7 +175,7 @@ public final class Caller {
 
     /** Opens a stream of records, on the thread of a client's connection. */
     <Q, R> ClientCall<Q, R> stream(MethodDescriptor<Q, R> method, ClientCall.Listener<R> listener) {
-        ClientCall<Q, R> call = brokers.current().records().get(thread).newCall(method, options());
+        ClientCall<Q, R> call = records.newCall(method, options());
         Metadata headers = headers();
         Parts.allow(headers, Parts.MAX_BYTES);
         call.start(listener, headers);

@@ -52,7 +52,12 @@ public final class Session implements Conversation {
         this.services = services;
         this.channel = channel;
         this.identityEndMs = services.requiresSasl() ? Long.MIN_VALUE : Long.MAX_VALUE;
-        openStreams(new Caller(services.brokers(), services.authorization(), channel.eventLoop()));
+        openStreams(
+                new Caller(
+                        services.brokers(),
+                        services.records().apply(channel),
+                        services.authorization(),
+                        channel.eventLoop()));
     }
 
     private void openStreams(Caller identity) {

@@ -161,6 +161,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 });
     }
 
+    /** Ends the connection and its calls, even if writes are in progress. From any thread. */
+    void abort() {
+        later(this::end);
+    }
+
     private void drainOn() {
         if (!hasWrites()
                 && System.nanoTime() - lastRequestNanos

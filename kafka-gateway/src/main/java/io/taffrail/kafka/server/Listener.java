@@ -154,6 +154,7 @@ public final class Listener implements AutoCloseable {
     }
 
     private void serve(Channel channel) {
+        tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
         Connection connection = new Connection(channel, conversations.apply(channel), memory);
         served.add(connection);
         var unused =
@@ -164,7 +165,6 @@ public final class Listener implements AutoCloseable {
                                     served.remove(connection);
                                     connections.release();
                                 });
-        tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
         channel.pipeline().addLast(connection);
         channel.config().setAutoRead(true);
     }
@@ -182,6 +182,7 @@ public final class Listener implements AutoCloseable {
                         served.stream().map(Connection::done).toArray(CompletableFuture<?>[]::new))
                 .completeOnTimeout(null, DRAIN_S, TimeUnit.SECONDS)
                 .join();
+        served.forEach(Connection::abort); // their calls must not outlive the threads
         open.close().awaitUninterruptibly();
     }
 }

@@ -145,6 +145,7 @@ class GatewayFuzzTest {
         return new Session(
                 new Services(
                         null,
+                        client -> null,
                         Optional::empty,
                         null,
                         null,

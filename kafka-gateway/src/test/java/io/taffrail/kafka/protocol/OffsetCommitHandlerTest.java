@@ -106,6 +106,7 @@ class OffsetCommitHandlerTest {
         Services services =
                 new Services(
                         brokers,
+                        client -> brokers.recordsOn(client.eventLoop()),
                         Optional::empty,
                         new Coordinator("gateway", 1 << 20, group -> List.of(), threads.next()),
                         null,

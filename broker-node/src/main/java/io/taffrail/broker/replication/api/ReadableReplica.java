@@ -14,10 +14,12 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.IntFunction;
 
 /**
  * Replica on this broker as readers see it, in one leader epoch: the leader or a follower.
@@ -128,7 +130,8 @@ public interface ReadableReplica {
      * Reads committed entries from memory, without blocking: see {@link
      * io.taffrail.logstore.PartitionLog#readRecent}.
      */
-    default Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
+    default Optional<RecentEntries> readRecent(
+            long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
         return Optional.empty();
     }
 

@@ -5,8 +5,10 @@ import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.RecentEntries;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.IntFunction;
 
 /**
  * Subscription of one follower to a leadership, from an accepted open request on. It ends with the
@@ -31,7 +33,8 @@ public interface ReplicaSubscription {
      * Reads entries from memory, without blocking: see {@link
      * io.taffrail.logstore.PartitionLog#readRecent}.
      */
-    default Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
+    default Optional<RecentEntries> readRecent(
+            long fromOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
         return Optional.empty();
     }
 

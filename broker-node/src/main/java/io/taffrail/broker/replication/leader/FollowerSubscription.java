@@ -11,8 +11,10 @@ import io.taffrail.logstore.RecentEntries;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.IntFunction;
 
 /** Subscription of one follower to a leadership. */
 final class FollowerSubscription implements ReplicaSubscription {
@@ -57,8 +59,9 @@ final class FollowerSubscription implements ReplicaSubscription {
     }
 
     @Override
-    public Optional<RecentEntries> readRecent(long fromOffset, int maxBytes) {
-        return log.readRecent(fromOffset, log.logEndOffset(), maxBytes);
+    public Optional<RecentEntries> readRecent(
+            long fromOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
+        return log.readRecent(fromOffset, log.logEndOffset(), maxBytes, memory);
     }
 
     @Override

@@ -29,6 +29,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +40,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -247,8 +249,9 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     @Override
-    public Optional<RecentEntries> readRecent(long fromOffset, long endOffset, int maxBytes) {
-        return log.readRecent(fromOffset, committedBelow(endOffset), maxBytes);
+    public Optional<RecentEntries> readRecent(
+            long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
+        return log.readRecent(fromOffset, committedBelow(endOffset), maxBytes, memory);
     }
 
     private long committedBelow(long endOffset) {

@@ -2,11 +2,11 @@
 package io.taffrail.broker.replication.stream;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.stream.EntryHeaders;
 import io.taffrail.broker.stream.EntrySource;
+import io.taffrail.broker.stream.RecentBuffer;
 import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
@@ -75,18 +75,19 @@ final class FeedReads {
     }
 
     /** Returns a run of entries that are in memory, if there is one. Does not block. */
-    static Optional<Outcome> recent(
-            ReplicaSubscription subscription, long fromOffset, int maxBytes) {
-        return subscription
-                .readRecent(fromOffset, maxBytes)
-                .map(
-                        recent ->
-                                new Outcome.Run(
-                                        fromOffset,
-                                        recent.nextOffset(),
-                                        subscription.epochBefore(fromOffset),
-                                        Unpooled.wrappedBuffer(recent.entries()),
-                                        OptionalInt.empty()));
+    Optional<Outcome> recent(ReplicaSubscription subscription, long fromOffset, int maxBytes) {
+        try (RecentBuffer memory = new RecentBuffer(source)) {
+            return subscription
+                    .readRecent(fromOffset, maxBytes, memory)
+                    .map(
+                            recent ->
+                                    new Outcome.Run(
+                                            fromOffset,
+                                            recent.nextOffset(),
+                                            subscription.epochBefore(fromOffset),
+                                            memory.take(),
+                                            OptionalInt.empty()));
+        }
     }
 
     /**

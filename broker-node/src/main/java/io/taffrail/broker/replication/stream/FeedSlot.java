@@ -283,7 +283,9 @@ final class FeedSlot implements SlotPump.Slot {
         boolean inMemory = atTail && nanoTime() - atTailNanos < TAIL_AGE.toNanos();
         Optional<Outcome> recent =
                 inMemory
-                        ? FeedReads.recent(source, nextOffset, feed.credit().leastShare())
+                        ? feed.services()
+                                .reads()
+                                .recent(source, nextOffset, feed.credit().leastShare())
                         : Optional.empty();
         if (recent.isEmpty() && !feed.pump().mayRead(this, inMemory)) {
             return;

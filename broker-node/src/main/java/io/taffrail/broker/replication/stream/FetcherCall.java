@@ -26,12 +26,6 @@ import java.util.Set;
  * after the responses that have arrived are handled. Belongs to the fetcher's thread.
  */
 final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
-    private static final MethodDescriptor<ReplicateRequest, ReplicaPush> METHOD =
-            ReplicaServiceGrpc.getReplicateMethod().toBuilder(
-                            ReplicaServiceGrpc.getReplicateMethod().getRequestMarshaller(),
-                            new ReplicaPushMarshaller())
-                    .build();
-
     /** Number of responses that gRPC may deliver before earlier ones are handled. */
     private static final int PREFETCH = 64;
 
@@ -64,8 +58,13 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
 
     /** Starts a call. Must not block. */
     static FetcherCall start(ReplicaFetcher fetcher, Channel channel) {
+        MethodDescriptor<ReplicateRequest, ReplicaPush> method =
+                ReplicaServiceGrpc.getReplicateMethod().toBuilder(
+                                ReplicaServiceGrpc.getReplicateMethod().getRequestMarshaller(),
+                                new ReplicaPushMarshaller(fetcher.environment().buffers()))
+                        .build();
         ClientCall<ReplicateRequest, ReplicaPush> call =
-                channel.newCall(METHOD, CallOptions.DEFAULT.withExecutor(fetcher.thread()));
+                channel.newCall(method, CallOptions.DEFAULT.withExecutor(fetcher.thread()));
         FetcherCall started = new FetcherCall(fetcher, call);
         call.start(started, Parts.allowed());
         call.request(PREFETCH);
@@ -85,6 +84,7 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     @Override
     public void onMessage(ReplicaPush push) {
         if (over) {
+            push.discard();
             return;
         }
         heard = true;
@@ -100,8 +100,12 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
 
     private void take(ReplicaPush push) {
         Optional<FetcherSlot> addressed = fetcher.slot(push.header().getSlot());
-        addressed.ifPresentOrElse(
-                slot -> slot.add(this, push), () -> consumed(push.entries().remaining()));
+        if (addressed.isPresent()) {
+            addressed.get().add(this, push);
+        } else {
+            consumed(push.entries().remaining());
+            push.discard();
+        }
         for (ReplicaMarks marks : push.header().getMarksList()) {
             fetcher.slot(marks.getSlot()).ifPresent(slot -> slot.take(marks));
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
+import io.taffrail.broker.stream.ReceiveBuffers;
 import io.taffrail.model.Clock;
 import java.util.List;
 import java.util.Random;
@@ -11,6 +12,7 @@ import java.util.concurrent.ScheduledExecutorService;
  * Services of the broker that the follower's side of replication uses.
  *
  * @param follower identity of this broker
+ * @param buffers memory for entries that wait for their write
  * @param loops threads that never wait for the disk. Each stream and its socket stay on one
  * @param appenders threads that write to logs. Each replica uses one at a time
  * @param blocking threads that wait for the disk: for truncation, restarts and moves of the log
@@ -22,6 +24,7 @@ public record FetcherEnvironment(
         FollowerIdentity follower,
         LeaderChannels leaders,
         CatchUpThrottle throttle,
+        ReceiveBuffers buffers,
         List<Executor> loops,
         Executor appenders,
         Executor blocking,

@@ -254,6 +254,7 @@ final class FetcherSlot {
     /** Called when the call has ended, and all its subscriptions with it. */
     void disconnected() {
         resume();
+        inbox.forEach(FetcherSlot::consume);
         inbox.clear();
         if (state != State.PREPARING) {
             endSubscription();
@@ -325,6 +326,7 @@ final class FetcherSlot {
 
     private static void consume(Message message) {
         if (message instanceof Pushed pushed) {
+            pushed.push().discard();
             pushed.call().consumed(pushed.bytes());
         }
     }

@@ -4,8 +4,11 @@ package io.taffrail.broker.replication.stream;
 import io.grpc.MethodDescriptor;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.internal.v1.ReplicateResponse;
+import io.taffrail.broker.stream.ReceiveBuffers;
+import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -13,25 +16,39 @@ import java.util.List;
  * appends them. Parts are views: a replica whose log hangs keeps only those of its step, and drops
  * the others after a second.
  */
-final class ReplicaPushMarshaller implements MethodDescriptor.Marshaller<ReplicaPush> {
+record ReplicaPushMarshaller(ReceiveBuffers buffers)
+        implements MethodDescriptor.Marshaller<ReplicaPush> {
     @Override
     public ReplicaPush parse(InputStream stream) {
-        ReceivedMessage message = ReceivedMessage.read(stream);
-        if (!message.hasParts()) {
-            return single(message);
+        ReceiveBuffers.Lent lent = buffers.read(stream);
+        try {
+            if (!lent.message().hasParts()) {
+                return single(lent.message(), lent.loan());
+            }
+            List<ReplicaPush> parts = new ArrayList<>();
+            for (ReceivedMessage part : lent.message().partViews()) {
+                parts.add(single(part, lent.loan()));
+            }
+            return new ReplicaPush(
+                    ReplicateResponse.getDefaultInstance(),
+                    ByteBuffer.allocate(0),
+                    Loan.NONE,
+                    parts);
+        } finally {
+            lent.loan().end();
         }
-        return new ReplicaPush(
-                ReplicateResponse.getDefaultInstance(),
-                ByteBuffer.allocate(0),
-                message.partViews().stream().map(ReplicaPushMarshaller::single).toList());
     }
 
-    private static ReplicaPush single(ReceivedMessage message) {
+    private static ReplicaPush single(ReceivedMessage message, Loan loan) {
         ReceivedMessage.Split<ReplicateResponse> split =
                 message.split(
                         ReplicateResponse.parser(),
                         field -> field == ReplicateResponse.BATCHES_FIELD_NUMBER);
-        return new ReplicaPush(split.header(), split.content(), List.of());
+        return new ReplicaPush(
+                split.header(),
+                split.content(),
+                split.content().hasRemaining() ? loan.share() : Loan.NONE,
+                List.of());
     }
 
     /** Throws an exception, because a follower does not send these messages. */

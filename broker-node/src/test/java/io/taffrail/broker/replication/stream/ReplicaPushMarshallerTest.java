@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.taffrail.api.internal.v1.ReplicaMarks;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.v1.RecordBatch;
+import io.taffrail.broker.stream.ReceiveBuffers;
 import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
@@ -24,7 +25,8 @@ class ReplicaPushMarshallerTest {
                     .build();
 
     private static ReplicaPush parse(byte[] bytes) {
-        return new ReplicaPushMarshaller().parse(new ByteArrayInputStream(bytes));
+        return new ReplicaPushMarshaller(new ReceiveBuffers(0))
+                .parse(new ByteArrayInputStream(bytes));
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.netty.channel.ChannelOption;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.stream.InjectingAllocator;
+import io.taffrail.broker.stream.ReceiveBuffers;
 import io.taffrail.broker.stream.ZeroCopy;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.logstore.LogListener;
@@ -92,6 +93,7 @@ final class ReplicationFixture implements AutoCloseable {
                                         FOLLOWER, cluster::clusterId, () -> FOLLOWER_EPOCH),
                                 (brokerId, traffic, thread) -> channel(brokerId, traffic),
                                 throttle,
+                                new ReceiveBuffers(8 << 20),
                                 List.of(threads),
                                 threads,
                                 threads,
