@@ -290,7 +290,12 @@ final class SimInvariants {
                 entry.replicas().stream()
                         .flatMap(replica -> brokers.get(replica.brokerId()).log(entry).stream())
                         .toList();
-        long from = logs.stream().mapToLong(PartitionLog::logStartOffset).max().orElse(0);
+        // Each replica compacts the topic of the coordinators at its own time.
+        long from =
+                logs.stream()
+                        .mapToLong(log -> Math.max(log.logStartOffset(), log.compactedEndOffset()))
+                        .max()
+                        .orElse(0);
         byte[] first = null;
         for (PartitionLog log : logs) {
             byte[] bytes = committed(entry, log, from, brokers);
