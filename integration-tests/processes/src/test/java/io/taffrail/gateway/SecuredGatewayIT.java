@@ -133,6 +133,38 @@ class SecuredGatewayIT {
     }
 
     @Test
+    void recordsThroughTheGatewayInANodePassTheRulesAndTheAuditLog() throws Exception {
+        node.createTopics("receipts", "prices");
+        node.allow(
+                "token:till write topic:receipts",
+                "token:till read topic:receipts",
+                "token:till read topic:prices");
+        KafkaClients till =
+                tls.withPassword(token("till")).with("bootstrap.servers", IN_NODE.toString());
+        try (KafkaProducer<String, String> producer = till.producer();
+                KafkaConsumer<String, String> reader = till.reader("receipts")) {
+            producer.send(new ProducerRecord<>("receipts", "paid")).get();
+            assertThat(KafkaClients.read(reader, 1).get(0).value()).isEqualTo("paid");
+
+            node.revoke("token:till read topic:receipts");
+
+            assertThatThrownBy(() -> KafkaClients.read(reader, 1))
+                    .isInstanceOf(TopicAuthorizationException.class);
+            assertThatThrownBy(() -> producer.send(new ProducerRecord<>("prices", "free")).get())
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+        }
+        Deadline.await(
+                "the refused write is audited as a call through Kafka's port",
+                () ->
+                        node.auditLines().stream()
+                                .anyMatch(
+                                        line ->
+                                                line.contains("token:till")
+                                                        && line.contains("LogService/Produce")
+                                                        && line.contains(IN_NODE.toString())));
+    }
+
+    @Test
     void aClientSignsInWithEachAdvertisedVersionAndFailuresAreLogged() throws Exception {
         new SignIns(IN_NODE, SecuredNode.tls(node.anonymous()).getSocketFactory())
                 .check(token("shop"));
