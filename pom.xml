@@ -122,7 +122,7 @@
     <!-- A suite is a JUnit tag (.ci/suites). Plain `mvn verify` runs the tests without one. -->
     <suite></suite>
     <test.suite.argument>-Dsuite=${suite}</test.suite.argument> <!-- the enforcer cannot check an empty property -->
-    <test.excluded.groups>processes,clients,tools,upgrade,faults,tier,seeds,soak,fuzz</test.excluded.groups>
+    <test.excluded.groups>processes,clients,install,tools,upgrade,faults,tier,seeds,soak,fuzz</test.excluded.groups>
     <test.groups></test.groups>
     <!-- Tests provoke errors on purpose. Their output goes to target/surefire-reports/CLASS-output.txt. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
@@ -639,7 +639,7 @@
                 </requireMavenVersion>
                 <requireProperty>
                   <property>test.suite.argument</property>
-                  <regex>-Dsuite=(|lint|processes|clients|tools|upgrade|faults|tier|seeds|soak|fuzz)</regex>
+                  <regex>-Dsuite=(|lint|processes|clients|install|tools|upgrade|faults|tier|seeds|soak|fuzz)</regex>
                   <regexMessage>There is no suite "${suite}". The file .ci/suites lists them.</regexMessage>
                 </requireProperty>
                 <banDuplicatePomDependencyVersions/>

@@ -52,7 +52,8 @@ install_conda_package() {
 install_languages() {
   require python3 "Python 3.11 with its module venv"
   require go "the Go version of clients/go/go.mod"
-  GOFLAGS="$(go env GOFLAGS) -trimpath" # else Go compiles the stubs again for each copy of the package
+  # Without -trimpath, Go compiles the stubs again for each copy of the package.
+  [[ ${GOFLAGS:-} == *-trimpath* ]] || GOFLAGS="$(go env GOFLAGS) -trimpath"
   export GOFLAGS
   require npm "Node 20.19 or newer"
   install_package gcc build-essential # for Go's race detector
@@ -69,6 +70,10 @@ install_tools() {
       install_package curl curl
       install_package grpc_tools_ruby_protoc ruby-grpc-tools
       unpack_package nginx nginx
+      install_package git git
+      ;;
+    install)
+      install_languages
       install_package git git
       ;;
     tools)

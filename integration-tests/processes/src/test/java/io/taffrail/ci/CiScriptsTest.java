@@ -207,15 +207,15 @@ class CiScriptsTest {
         "docs/start/tutorial.md, clients",
         "docs/install/proxies.md, clients tools",
         "docs/reference/security.md, processes clients tools",
-        "clients/python/src/taffrail/a.py, clients",
+        "clients/python/src/taffrail/a.py, clients install",
         "deploy/helm/a b.yaml, tools",
         "log-store/src/main/java/A.java, processes upgrade faults seeds",
         "broker-node/src/main/java/broker/fetch/A.java, processes clients faults seeds",
         "broker-node/src/main/java/broker/tier/A.java, processes faults tier seeds",
         "cli/src/test/java/TaggedIT.java, faults",
         "module/src/test/java/Helper.java, faults tier",
-        "cli/pom.xml, processes clients tools upgrade faults tier seeds",
-        "unknown/file, processes clients tools upgrade faults tier seeds"
+        "cli/pom.xml, processes clients install tools upgrade faults tier seeds",
+        "unknown/file, processes clients install tools upgrade faults tier seeds"
     })
     void aChangeNeedsTheSuitesOfItsRows(String file, String suites) throws IOException {
         write("module/src/test/java/OneIT.java", "@Tag(\"tier\")");

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Compares the packages for Python, Go and Node with the released ones. */
-@Tag("clients")
+@Tag("install")
 @Timeout(900)
 @ExtendWith(SharedNode.class)
 class ReleasedPackagesIT {

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Installs each client library from a git URL as its guide says, and runs its first program. */
 @Timeout(900)
 @ExtendWith(SharedNode.class)
-@Tag("clients")
+@Tag("install")
 class GitInstallIT {
     private static final String POM =
             """
