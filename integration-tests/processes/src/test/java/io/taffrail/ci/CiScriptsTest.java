@@ -108,7 +108,7 @@ class CiScriptsTest {
     @Test
     void theRunHasVerifyAndEverySuiteThatVerifyLeavesOut() throws IOException {
         assertThat(run(".ci/run", "passes OneIT").requireDone())
-                .contains("3 s  OneIT", "16 passed, 0 failed");
+                .contains("3 s  OneIT", "18 passed, 0 failed");
         assertThat(suitesThatRan()).containsExactlyInAnyOrderElementsOf(allSuites());
         assertThat(suitesThatRan()).startsWith("verify");
         assertThat(checkout.resolve("target/ci/seeds-classes.txt")).content().contains("OneIT");
