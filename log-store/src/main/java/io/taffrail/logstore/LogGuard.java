@@ -216,12 +216,11 @@ final class LogGuard {
         try {
             unlocked.begin();
             owner.began();
-            requireOpen();
-            change.run();
-        } catch (TooManyOpenFilesException e) {
-            throw e;
-        } catch (IOException e) {
-            throw failed(e);
+            failingTheLog(
+                    () -> {
+                        requireOpen();
+                        change.run();
+                    });
         } finally {
             unlocked.end();
         }
@@ -232,18 +231,28 @@ final class LogGuard {
         try {
             changing.begin();
             owner.began();
-            requireNotClosed();
-            if (!repairs) {
-                requireNoRepair();
-            }
+            failingTheLog(
+                    () -> {
+                        requireNotClosed();
+                        if (!repairs) {
+                            requireNoRepair();
+                        }
+                        change.run();
+                    });
+        } finally {
+            changing.end();
+            lock.unlock();
+        }
+    }
+
+    /** Runs a change. Every I/O error but a lack of file descriptors is a failure of the log. */
+    private void failingTheLog(Change change) throws IOException {
+        try {
             change.run();
         } catch (TooManyOpenFilesException e) {
             throw e;
         } catch (IOException e) {
             throw failed(e);
-        } finally {
-            changing.end();
-            lock.unlock();
         }
     }
 
