@@ -10,11 +10,6 @@ import java.nio.ByteBuffer;
 record LimitedEncoding(ReadableLog.Encoding encoding, int limitBytes)
         implements ReadableLog.Encoding {
     @Override
-    public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
-        return encoding.of(entries, aborted, plan);
-    }
-
-    @Override
     public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan) throws IOException {
         if (slice.bytes() <= limitBytes) {
             return encoding.of(slice, aborted, plan);

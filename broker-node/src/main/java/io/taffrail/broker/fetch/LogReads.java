@@ -48,8 +48,7 @@ final class LogReads {
     /** Returns the encoding as single records. */
     Encoding records() {
         return new Encoding() {
-            @Override
-            public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
+            private ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
                 return RecordRun.of(entries, aborted, plan, maxObjects);
             }
 
@@ -80,11 +79,6 @@ final class LogReads {
      */
     Encoding batches(Set<Compression> accepted, BooleanSupplier fromFile, boolean reencodes) {
         return new Encoding() {
-            @Override
-            public ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan) {
-                return outcome(plan, aborted, accepted, reencodes, Unpooled.wrappedBuffer(entries));
-            }
-
             @Override
             public ReadOutcome ofShared(ByteBuffer entries, ReadPlan plan) {
                 return copied(

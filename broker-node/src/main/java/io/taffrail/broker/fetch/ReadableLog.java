@@ -138,9 +138,6 @@ interface ReadableLog {
 
     /** Step that turns whole entries into the content of a response, without the aborted ones. */
     interface Encoding {
-        /** Encodes entries that are in memory. The outcome may refer to the buffer. */
-        ReadOutcome of(ByteBuffer entries, AbortedRanges aborted, ReadPlan plan);
-
         /**
          * Encodes visible entries in memory that others share. The outcome does not refer to it.
          */

@@ -77,14 +77,20 @@ class ReplicationTest {
         await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
     }
 
-    @Test
-    void aCommitCostsNoMessageUntilTheFollowerHasAReader() {
-        LogSource source = fixture.lead(partition(0));
+    /** Returns a follower that knows of one committed record, and gets no further ticks. */
+    private LogTarget followWithoutReadersOrTicks(LogSource source) {
         LogTarget target = fixture.follow(partition(0));
         target.setHasReaders(false);
         source.append(100, 0);
         await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
         fixture.stopTicks();
+        return target;
+    }
+
+    @Test
+    void aCommitCostsNoMessageUntilTheFollowerHasAReader() {
+        LogSource source = fixture.lead(partition(0));
+        LogTarget target = followWithoutReadersOrTicks(source);
 
         int before = target.marks().size();
         for (int i = 1; i <= 20; i++) {
@@ -104,11 +110,7 @@ class ReplicationTest {
     @Test
     void aFollowerLearnsOfEachCommitAtOnceIfItCouldNotCommitWithoutTheLeader() {
         LogSource source = fixture.lead(partition(0));
-        LogTarget target = fixture.follow(partition(0));
-        target.setHasReaders(false);
-        source.append(100, 0);
-        await("the replica knows what is committed", () -> target.log().highWatermark() == 1);
-        fixture.stopTicks();
+        LogTarget target = followWithoutReadersOrTicks(source);
         source.append(100, 1);
         awaitAcknowledged(source);
 
