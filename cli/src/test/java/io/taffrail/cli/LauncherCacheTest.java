@@ -44,7 +44,7 @@ class LauncherCacheTest {
             export HERE=$PWD JAVA_HOME=$PWD/jdk HOME=$PWD/home
             unset XDG_CACHE_HOME TAFFRAIL_JAVA_OPTS
             classes=home/.cache/taffrail/classes
-            settle() { while ls -d $classes/*/run.* &>/dev/null; do sleep 0.05; done; }
+            settle() { while compgen -G "$classes/*/run.*" >/dev/null; do sleep 0.05; done; }
             run() { package/bin/taffrail "$@"; settle; }
             dumps() { echo -n "dumps=$(grep -c '' dumps)"; }
             """;
@@ -85,7 +85,7 @@ class LauncherCacheTest {
                 """
                 touch hold
                 echo -n "$(package/bin/taffrail topic 7>&1)$(package/bin/taffrail group)"
-                while (($(ls -d $classes/*/run.* | wc -l) > 1)); do sleep 0.05; done
+                while (($(compgen -G "$classes/*/run.*" | wc -l) > 1)); do sleep 0.05; done
                 rm hold; settle; dumps
                 """;
 
