@@ -9,11 +9,13 @@
 @import io.taffrail.console.pages.GroupView
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.web.Parameters
+@import java.util.List
 @param Frame frame
 @param Parameters query
 @param GroupView view
 @param Paged<GroupProgress> partitions
 @param LagTrends trends
+@param List<String> expired = List.of()
 !{GroupDescription group = view.described(); String id = group.group().groupId();}
 @template.part.layout(frame = frame, title = name(id), charts = true, content = @`
   <div class="title">
@@ -25,7 +27,9 @@
   </div>
   <div id="figures" hx-swap-oob="true">
     @if(!group.missingTopics().isEmpty())<p class="note warn">Members wait for topics that do not exist: ${name(String.join(", ", group.missingTopics()))}</p>@endif
-    @if(view.isLeased())<p class="note">Leased to ${name(group.group().leaseHolder())}${group.group().leaseProtocol().isEmpty() ? "" : " (protocol " + name(group.group().leaseProtocol()) + ")"}, which keeps the members. Stop them before you reset or delete the group.</p>@endif
+    @for(String loss : expired.subList(0, Math.min(expired.size(), 3)))<p class="note warn">Records expired: ${loss}.</p>@endfor
+  @if(expired.size() > 3)<p class="note warn">Records also expired in ${count(expired.size() - 3, "other partition")}.</p>@endif
+  @if(view.isLeased())<p class="note">Leased to ${name(group.group().leaseHolder())}${group.group().leaseProtocol().isEmpty() ? "" : " (protocol " + name(group.group().leaseProtocol()) + ")"}, which keeps the members. Stop them before you reset or delete the group.</p>@endif
     <dl class="stats">
       <div><dt>State</dt><dd>@template.part.groupState(state = group.group().state())</dd></div>
       @template.part.stat(label = "Members", value = count(group.group().memberCount()))

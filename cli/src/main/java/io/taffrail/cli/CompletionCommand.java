@@ -35,6 +35,11 @@ final class CompletionCommand implements Callable<Integer> {
               local program=$1 typed=$2 rest
               COMPREPLY=()
               _complete_taffrail "$@"
+              # A value follows the name of a setting.
+              if [[ ${#COMPREPLY[@]} -eq 1 && ${COMPREPLY[0]} == *.* && $3 =~ ^(-c|--config)$ && ${COMP_WORDS[*]} == *" topic "* ]]; then
+                COMPREPLY[0]+==
+                compopt -o nospace 2>/dev/null
+              fi
               [[ ${#COMPREPLY[@]} -eq 0 ]] || return 0
               [[ $program != \\~/* ]] || program=$HOME/${program#*/}
               while IFS= read -r rest; do

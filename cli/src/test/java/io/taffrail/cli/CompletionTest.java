@@ -89,6 +89,36 @@ class CompletionTest {
         }
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "group reset g --to e, earliest",
+        "queue reset q --to l, latest",
+        "consume t --from e, earliest",
+        "topic create t --config retention.m, retention.ms=",
+        "topic alter t -c cleanup, cleanup.policy=",
+        "topic alter t --unset cleanup, cleanup.policy"
+    })
+    void bashCompletesPositionsAndSettings(String line, String completed) throws Exception {
+        Files.write(folder.resolve("script"), Cli.run("completion", "bash").output());
+        String pressTab =
+                """
+                source ./script
+                compopt() { :; }
+                COMP_LINE="taffrail $0" COMP_POINT=${#COMP_LINE}
+                COMP_WORDS=($COMP_LINE) COMP_CWORD=$((${#COMP_WORDS[@]} - 1))
+                _taffrail_with_names false "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
+                echo "${COMPREPLY[@]}"
+                """;
+        Process bash =
+                new ProcessBuilder("bash", "-c", pressTab, line)
+                        .directory(folder.toFile())
+                        .redirectErrorStream(true)
+                        .start();
+
+        assertThat(new String(bash.getInputStream().readAllBytes(), UTF_8))
+                .isEqualTo(completed + "\n");
+    }
+
     @Test
     void saysNothingWithoutAnAnswerOrAnAddress() throws IOException {
         try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {

@@ -7,6 +7,7 @@ import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
@@ -94,10 +95,10 @@ final class BrokerDescribeCommand implements Callable<Integer> {
                                         broker.minFeatureLevel(),
                                         broker.maxFeatureLevel(),
                                         broker.summary().brokerEpoch())
-                        + "leads %d of its %d replicas%s%n%n"
+                        + "leads %d of its %s%s%n%n"
                                 .formatted(
                                         broker.leaderCount(),
-                                        broker.replicaCount(),
+                                        Plural.of(broker.replicaCount(), "replica"),
                                         broker.controller() ? "; is a controller too" : "");
         streams.out().write(head.getBytes(UTF_8));
         Table endpoints = new Table("ENDPOINT", "ADDRESS");

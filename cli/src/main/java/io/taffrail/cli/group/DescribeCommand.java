@@ -10,6 +10,7 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
+import io.taffrail.console.live.ExpiredRecords;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -65,7 +66,7 @@ final class DescribeCommand implements Callable<Integer> {
                 GroupTables.write(group.value(), streams.out());
             }
             streams.out().flush();
-            ExpiredRecords.warnings(admin, group.value()).join().forEach(streams.err()::println);
+            ExpiredRecords.warnings(admin, group.value()).join().forEach(streams.err()::warn);
         }
     }
 }

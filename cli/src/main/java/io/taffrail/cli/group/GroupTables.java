@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.group;
 
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.Table;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupKind;
@@ -74,11 +75,11 @@ final class GroupTables {
     static void write(GroupDescription described, OutputStream out) throws IOException {
         GroupSummary group = described.group();
         String first =
-                "group %s: %s, %d members%s%n%n"
+                "group %s: %s, %s%s%n%n"
                         .formatted(
                                 PlainText.line(group.groupId()),
                                 state(group),
-                                group.memberCount(),
+                                Plural.of(group.memberCount(), "member"),
                                 lease(group));
         out.write(first.getBytes(StandardCharsets.UTF_8));
         if (!described.missingTopics().isEmpty()) {

@@ -85,6 +85,7 @@ final class ResetCommand implements Callable<Integer> {
                 names = "--to",
                 paramLabel = "WHERE",
                 converter = StartOption.class,
+                completionCandidates = StartOption.Words.class,
                 description =
                         "Continue here: earliest, latest, an offset, " + PointInTime.FORMS + ".")
         private StartFrom to;

@@ -3,6 +3,7 @@ package io.taffrail.cli.log;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.Plural;
 import java.io.IOException;
 import java.util.Locale;
 
@@ -40,11 +41,11 @@ record AppendTally(
         }
         return String.format(
                 Locale.ROOT,
-                "appended %d records, %d bytes, in %d batches, %d bytes stored, offsets %d to %d,"
+                "appended %s, %s, in %s, %d bytes stored, offsets %d to %d,"
                         + " in %.2f s: %.1f MB/s",
-                records,
-                lineBytes,
-                batches,
+                Plural.of(records, "record"),
+                Plural.of(lineBytes, "byte"),
+                Plural.of(batches, "batch"),
                 storedBytes,
                 firstOffset,
                 endOffset - 1,

@@ -3,6 +3,7 @@ package io.taffrail.cli.log;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.Plural;
 import io.taffrail.logstore.inspect.Finding;
 import io.taffrail.logstore.inspect.LogStep.Damage;
 import io.taffrail.logstore.inspect.LogStep.Entry;
@@ -225,15 +226,17 @@ final class TablePrinter implements LogPrinter {
     @Override
     public void verdict(VerifyReport report) throws IOException {
         print(
-                "%s: %s, %s, %d segments, %d records%n",
+                "%s: %s, %s, %s, %s%n",
                 report.isSound() ? "SOUND" : "NOT SOUND",
                 report.partition().directoryName(),
                 report.logStartOffset() >= report.logEndOffset()
                         ? "empty at offset " + report.logEndOffset()
                         : "offsets %d to %d"
                                 .formatted(report.logStartOffset(), report.logEndOffset() - 1),
-                report.segments().size(),
-                report.segments().stream().mapToLong(SegmentReport::records).sum());
+                Plural.of(report.segments().size(), "segment"),
+                Plural.of(
+                        report.segments().stream().mapToLong(SegmentReport::records).sum(),
+                        "record"));
     }
 
     private static String time(long ms) {

@@ -2,6 +2,7 @@
 package io.taffrail.cli.node;
 
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.console.ConsoleCommand;
@@ -152,7 +153,12 @@ public final class DevClusterCommand implements Callable<Integer> {
 
     private void start(LocalCluster cluster) throws IOException, InterruptedException {
         long started = System.nanoTime();
-        streams.err().println("starting " + cluster.size() + " nodes with data in " + directory);
+        streams.err()
+                .println(
+                        "starting "
+                                + Plural.of(cluster.size(), "node")
+                                + " with data in "
+                                + directory);
         cluster.start();
         cluster.awaitReady();
         double seconds = (System.nanoTime() - started) / 1e9;
@@ -204,7 +210,7 @@ public final class DevClusterCommand implements Callable<Integer> {
     private void requireSame(ClusterLayout kept) throws CommandFailedException {
         int keptPort = kept.nodes().get(0).api().port();
         if (nodes != null && nodes != kept.nodes().size()) {
-            throw changed("of " + kept.nodes().size() + " nodes, not " + nodes);
+            throw changed("of " + Plural.of(kept.nodes().size(), "node") + ", not " + nodes);
         }
         if (port != null && port != keptPort) {
             throw changed("that starts at port " + keptPort + ", not " + port);

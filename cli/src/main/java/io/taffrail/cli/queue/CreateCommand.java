@@ -6,6 +6,7 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.records.StartOption;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueSettings;
@@ -60,6 +61,7 @@ final class CreateCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "WHERE",
             converter = QueueStart.class,
+            completionCandidates = StartOption.Words.class,
             description =
                     "Start here: earliest, latest, " + PointInTime.FORMS + ". Default: earliest.")
     private StartFrom from = StartFrom.earliest();

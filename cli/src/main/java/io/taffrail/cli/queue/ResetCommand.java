@@ -8,6 +8,7 @@ import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.cli.records.StartOption;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueReset;
 import io.taffrail.client.control.Reply;
@@ -42,6 +43,7 @@ final class ResetCommand implements Callable<Integer> {
             required = true,
             paramLabel = "WHERE",
             converter = QueueStart.class,
+            completionCandidates = StartOption.Words.class,
             description = "Continue here: earliest, latest, " + PointInTime.FORMS + ".")
     private StartFrom to;
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.reassign;
 
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.ProgressBar;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.BrokerSummary;
@@ -107,8 +108,8 @@ final class DecommissionProgress {
                     .formatted(brokerId, brokerId);
         }
         String left =
-                "broker %d still has %d replicas"
-                        .formatted(brokerId, status.remainingReplicaCount());
+                "broker %d still has %s"
+                        .formatted(brokerId, Plural.of(status.remainingReplicaCount(), "replica"));
         if (isStuck() && status.diskShortage().isPresent()) {
             return "%s that cannot be moved (%s): %s. Free disk space, start more brokers or lower the replication factor: the decommissioning then continues"
                     .formatted(left, named(status.stuckPartitions()), status.diskShortage().get());

@@ -43,6 +43,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code taffrail consume}: its options. {@link RecordConsumption} does the work. */
 @Command(
@@ -96,6 +97,7 @@ public final class ConsumeCommand implements Callable<Integer> {
             names = "--from",
             paramLabel = "START",
             converter = StartOption.class,
+            completionCandidates = StartOption.Words.class,
             description =
                     "Start here in each partition: earliest, latest, an offset, "
                             + PointInTime.FORMS
@@ -124,6 +126,15 @@ public final class ConsumeCommand implements Callable<Integer> {
                             + " stop when the group has come that far; records that arrive"
                             + " meanwhile may be written too. Waits for transactions that were open at the start.")
     private boolean untilEnd;
+
+    @Option(
+            names = "--until",
+            paramLabel = "TIME",
+            description =
+                    "Like --until-end, but stop each partition at its first record with this timestamp or a later one: "
+                            + PointInTime.FORMS
+                            + ". Not with --group.")
+    private String until;
 
     @Option(
             names = {"-o", "-f", "--format", "--output"},
@@ -182,6 +193,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     public Integer call() throws IOException {
         topics = topics.stream().distinct().toList();
         requireSense();
+        OptionalLong endTimeMs = endTimeMs();
         RecordFormat recordFormat = recordFormat();
         try (TaffrailClient client = connection.open()) {
             if (group != null) {
@@ -204,7 +216,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                 WaitNotice notice =
                         startNotice(ends, consumer::highWatermark, consumer::lastFailure);
                 try (notice) {
-                    new RecordConsumption(consumer, recordFormat, maxRecords)
+                    new RecordConsumption(consumer, recordFormat, maxRecords, endTimeMs)
                             .run(streams.out(), interruption::asked);
                 }
             }
@@ -246,7 +258,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     }
 
     private Map<PartitionRef, Long> ends(TaffrailClient client, List<PartitionRef> partitions) {
-        if (!untilEnd) {
+        if (!hasEnd()) {
             return Map.of();
         }
         try (Consumer lookup = client.newConsumer()) {
@@ -294,8 +306,37 @@ public final class ConsumeCommand implements Callable<Integer> {
         }
     }
 
+    private OptionalLong endTimeMs() {
+        if (until == null) {
+            return OptionalLong.empty();
+        }
+        if (group != null) {
+            throw wrong("--group cannot be used with --until");
+        }
+        long end;
+        try {
+            end =
+                    PointInTime.read(until)
+                            .orElseThrow(() -> wrong("--until must be " + PointInTime.FORMS));
+        } catch (TypeConversionException e) {
+            throw wrong("--until: " + e.getMessage());
+        }
+        if (from instanceof StartFrom.AtTimestamp start && start.timestampMs() >= end) {
+            throw wrong("--until must be later than --from");
+        }
+        if (end > System.currentTimeMillis()) {
+            streams.err()
+                    .warn("--until is in the future, but the command stops at the present end");
+        }
+        return OptionalLong.of(end);
+    }
+
+    private boolean hasEnd() {
+        return untilEnd || until != null;
+    }
+
     private boolean followsAllEnds() {
-        return partition == null && !untilEnd && (tail != null || from instanceof StartFrom.Latest);
+        return partition == null && !hasEnd() && (tail != null || from instanceof StartFrom.Latest);
     }
 
     private StartFrom start() {

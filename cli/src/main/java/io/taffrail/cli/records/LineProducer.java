@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
@@ -216,9 +217,9 @@ public final class LineProducer {
         text.append(
                 String.format(
                         Locale.ROOT,
-                        "stored %d records, %d bytes, in %.2f s: %.1f MB/s",
-                        answers.acknowledged(),
-                        sentBytes,
+                        "stored %s, %s, in %.2f s: %.1f MB/s",
+                        Plural.of(answers.acknowledged(), "record"),
+                        Plural.of(sentBytes, "byte"),
                         nanos / 1e9,
                         sentBytes * 1e3 / Math.max(nanos, 1)));
         if (maker.linesWithoutKey() > 0) {

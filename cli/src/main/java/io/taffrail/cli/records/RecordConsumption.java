@@ -14,8 +14,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /** Writes consumed records to a stream. Flushes them before it waits for more. */
@@ -26,10 +29,18 @@ public final class RecordConsumption {
     private final Consumer consumer;
     private final RecordFormat format;
     private final long maxRecords;
+    private final OptionalLong endTimeMs;
     private long written;
 
     /** Creates a reader of the partitions that are assigned to {@code consumer}. */
     public RecordConsumption(Consumer consumer, RecordFormat format, long maxRecords) {
+        this(consumer, format, maxRecords, OptionalLong.empty());
+    }
+
+    /** Creates a reader that ends each partition before its first record from that time on. */
+    RecordConsumption(
+            Consumer consumer, RecordFormat format, long maxRecords, OptionalLong endTimeMs) {
+        this.endTimeMs = endTimeMs;
         this.consumer = consumer;
         this.format = format;
         this.maxRecords = maxRecords;
@@ -93,6 +104,7 @@ public final class RecordConsumption {
     public long run(OutputStream out, BooleanSupplier stopped) throws IOException {
         OutputStream buffered = new BufferedOutputStream(out, BUFFER_BYTES);
         RecordFormat.Sink sink = format.to(buffered);
+        Set<PartitionRef> ended = new HashSet<>();
         while (written < maxRecords
                 && !consumer.assignment().isEmpty()
                 && !stopped.getAsBoolean()) {
@@ -100,6 +112,9 @@ public final class RecordConsumption {
             for (ConsumerRecord record : records) {
                 if (written == maxRecords) {
                     break;
+                }
+                if (endTimeMs.isPresent() && isPastTheEnd(record, ended)) {
+                    continue;
                 }
                 sink.write(record);
                 written++;
@@ -110,5 +125,15 @@ public final class RecordConsumption {
             }
         }
         return written;
+    }
+
+    /**
+     * Gives up a partition at the end time. Records that were polled with that one are past it too.
+     */
+    private boolean isPastTheEnd(ConsumerRecord record, Set<PartitionRef> ended) {
+        if (record.timestampMs() >= endTimeMs.getAsLong() && ended.add(record.partitionRef())) {
+            consumer.unassign(record.partitionRef());
+        }
+        return ended.contains(record.partitionRef());
     }
 }

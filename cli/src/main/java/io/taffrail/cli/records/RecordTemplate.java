@@ -24,7 +24,9 @@ final class RecordTemplate implements RecordFormat {
     /** Names of the fields, in the order of the help text. */
     static final String FIELDS =
             "topic, partition, offset, epoch, timestamp, time, append-timestamp, key, value,"
-                    + " headers, key:base64, value:base64";
+                    + " headers, header.NAME, key:base64, value:base64";
+
+    private static final String HEADER = "header.";
 
     private static final Map<String, Function<ConsumerRecord, byte[]>> PARTS =
             Map.ofEntries(
@@ -60,12 +62,25 @@ final class RecordTemplate implements RecordFormat {
                 out.write(',');
             }
             out.writeBytes((header.key() + "=").getBytes(UTF_8));
-            ByteBuffer value = header.value();
-            byte[] bytes = new byte[value.remaining()];
-            value.get(bytes);
-            out.writeBytes(bytes);
+            out.writeBytes(valueOf(header));
         }
         return out.toByteArray();
+    }
+
+    /** Returns the value of the last header with this name, or nothing if there is none. */
+    private static byte[] header(ConsumerRecord record, String name) {
+        return record.headers().stream()
+                .filter(header -> header.key().equals(name))
+                .reduce((earlier, later) -> later)
+                .map(RecordTemplate::valueOf)
+                .orElse(new byte[0]);
+    }
+
+    private static byte[] valueOf(RecordHeader header) {
+        ByteBuffer value = header.value();
+        byte[] bytes = new byte[value.remaining()];
+        value.get(bytes);
+        return bytes;
     }
 
     /**
@@ -116,6 +131,10 @@ final class RecordTemplate implements RecordFormat {
                     "there is a '{' without '}': write '{{' for a brace");
         }
         String name = template.substring(at + 1, end);
+        if (name.startsWith(HEADER) && name.length() > HEADER.length()) {
+            String header = name.substring(HEADER.length());
+            return record -> header(record, header);
+        }
         Function<ConsumerRecord, byte[]> part =
                 switch (name) {
                     case "key" -> shown.key()::of;

@@ -3,12 +3,22 @@ package io.taffrail.cli.records;
 
 import io.taffrail.cli.PointInTime;
 import io.taffrail.client.StartFrom;
+import java.util.Iterator;
+import java.util.List;
 import java.util.OptionalLong;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Converter for a position: earliest, latest, an offset, an age, or a time after @. */
 public final class StartOption implements ITypeConverter<StartFrom> {
+    /** The positions that are words, for the Tab key. */
+    public static final class Words implements Iterable<String> {
+        @Override
+        public Iterator<String> iterator() {
+            return List.of("earliest", "latest").iterator();
+        }
+    }
+
     @Override
     public StartFrom convert(String text) {
         if (text.equals("earliest")) {

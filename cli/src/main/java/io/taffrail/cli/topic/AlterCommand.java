@@ -4,6 +4,7 @@ package io.taffrail.cli.topic;
 import io.taffrail.cli.Confirmation;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
@@ -79,6 +80,7 @@ final class AlterCommand implements Callable<Integer> {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
+            completionCandidates = SettingNames.class,
             description =
                     "Change a setting, such as retention.ms=7d or segment.bytes=512MiB. Can be"
                             + " repeated.")
@@ -87,6 +89,7 @@ final class AlterCommand implements Callable<Integer> {
     @Option(
             names = "--unset",
             paramLabel = "KEY",
+            completionCandidates = SettingNames.class,
             description = "Reset a setting to the cluster's default. Can be repeated.")
     private Set<String> unset = Set.of();
 
@@ -200,7 +203,7 @@ final class AlterCommand implements Callable<Integer> {
         streams.err()
                 .println(
                         added.isEmpty()
-                                ? "the topic already has " + partitions + " partitions"
+                                ? "the topic already has " + Plural.of(partitions, "partition")
                                 : "added partitions "
                                         + added.get(0).partition()
                                         + " to "

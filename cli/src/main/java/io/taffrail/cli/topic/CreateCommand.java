@@ -66,6 +66,7 @@ final class CreateCommand implements Callable<Integer> {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
+            completionCandidates = SettingNames.class,
             description =
                     "Set a setting of this topic, such as retention.ms=7d or segment.bytes=512MiB."
                             + " Can be repeated.")

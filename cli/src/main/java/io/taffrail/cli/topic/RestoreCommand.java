@@ -80,6 +80,7 @@ final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = {"-c", "--config"},
             paramLabel = "KEY=VALUE",
+            completionCandidates = SettingNames.class,
             description = "Replace a stored setting, such as retention.ms=-1. Can be repeated.")
     private Map<String, String> configs = Map.of();
 

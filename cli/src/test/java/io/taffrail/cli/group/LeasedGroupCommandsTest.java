@@ -131,8 +131,7 @@ class LeasedGroupCommandsTest {
     @Test
     void aDescriptionNamesTheHolderAndShowsNoOffsetBeforeTheFirstCommit() {
         assertThat(run("group describe billing"))
-                .startsWith(
-                        "group billing: stable, 1 members, leased to gateway-1 (protocol a\\nb)")
+                .startsWith("group billing: stable, 1 member, leased to gateway-1 (protocol a\\nb)")
                 .contains("m\\t1 - - yes")
                 .endsWith("orders 0 7 2 ? m\\t1", "orders 1 - 5 ? m\\t1");
     }

@@ -146,7 +146,7 @@ class JsonInputTest {
                         produce(
                                         "{\"value\":\"CJYB/wAQ\",\"keyJson\":\"00ff00ff\",\"keyForm\":\"text\"}")
                                 .err())
-                .startsWith("stored 1 records");
+                .startsWith("stored 1 record,");
     }
 
     @Test
@@ -194,7 +194,7 @@ class JsonInputTest {
                                 cluster.bootstrap())
                         .out();
 
-        assertThat(produce(shown).err()).startsWith("stored 1 records");
+        assertThat(produce(shown).err()).startsWith("stored 1 record,");
         assertThat(consume("copy", "{key}={value}")).isEqualTo("cafe=grün\n\n".repeat(2));
     }
 

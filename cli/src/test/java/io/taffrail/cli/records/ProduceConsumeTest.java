@@ -407,6 +407,40 @@ class ProduceConsumeTest {
     }
 
     @Test
+    void eachPartitionStopsAtItsFirstRecordFromTheEndTimeOn() {
+        String record = "{\"timestampMs\":%d000,\"valueJson\":\"%s\"}%n";
+        String first =
+                record.formatted(1_700_000_000, "early")
+                        + record.formatted(1_700_000_100, "late")
+                        + record.formatted(1_700_000_000, "behind");
+        produce(first, "three", "--format", "json", "--partition", 0);
+        produce(
+                record.formatted(1_700_000_099, "last"),
+                "three",
+                "--format",
+                "json",
+                "--partition",
+                1);
+
+        Cli.Result read = run(new byte[0], "consume", "three", "--until", "@1700000100");
+
+        assertThat(read.exitCode()).as(read.err()).isZero();
+        assertThat(read.lines()).containsExactlyInAnyOrder("early", "last");
+        assertThat(run(new byte[0], "consume", "three", "--until", "@2200-01-01").err())
+                .contains("--until is in the future");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {"--until 5", "--until @5", "--until 1h --group g", "--from 1h --until 2h"})
+    void anEndTimeThatCannotApplyIsAUsageError(String options) {
+        Cli.Result result = run(new byte[0], (Object[]) ("consume one " + options).split(" "));
+
+        assertThat(result.exitCode()).isEqualTo(2);
+        assertThat(result.err()).contains("--until");
+    }
+
+    @Test
     void anOffsetBeyondTheEndIsRefusedAlsoWithAnEnd() {
         Cli.Result empty = run(new byte[0], "consume", "one", "--from", "5", "--until-end");
         produce("a\n", "one");

@@ -49,6 +49,7 @@ class RecordTemplateTest {
                 "{key}: {value} | key: value",
                 "{key:base64} {value:base64} | a2V5 dmFsdWU=",
                 "[{headers}] | [a=1,b=2]",
+                "{header.b} [{header.missing}] | 2 []",
                 "{{{offset}}} | {17}",
                 "base64 | dmFsdWU=",
                 "value | value",

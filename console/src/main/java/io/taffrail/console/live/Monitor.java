@@ -139,6 +139,16 @@ public final class Monitor {
         return reading("group", id, () -> admin.describeGroup(id));
     }
 
+    /** Returns a warning for each partition that lost records before the group read them. */
+    public Reading<List<String>> expiredRecords(String groupId) {
+        return reading(
+                "expired",
+                groupId,
+                () ->
+                        admin.describeGroup(groupId)
+                                .thenCompose(group -> ExpiredRecords.warnings(admin, group)));
+    }
+
     /** Returns the open transactions of a group, or of all groups if {@code groupId} is empty. */
     public Reading<TransactionListing> transactions(String groupId) {
         return reading("transactions", groupId, () -> admin.listTransactions(groupId));

@@ -60,6 +60,12 @@ final class GroupPages {
                 "group",
                 "view",
                 new GroupView(group),
+                "expired",
+                visit.want(
+                                visit.monitor().expiredRecords(group.group().groupId()),
+                                Duration.ofSeconds(5))
+                        .value()
+                        .orElse(List.of()),
                 "partitions",
                 Paged.of(group.partitions(), visit.query(), ROWS),
                 "trends",

@@ -515,6 +515,16 @@ class ConsoleIT {
         expect(page.locator("#figures")).containsText("Lag in offsets100");
         assertThat(client.admin().describeGroup(MARKUP).join().partitions())
                 .allMatch(each -> each.offset() == 0);
+        taffrail.runHere("topic", "trim", "read", "--before", "10", "--partition", "1")
+                .requireDone();
+        Deadline.await(
+                "the page shows the loss",
+                () -> {
+                    page.reload();
+                    return page.locator("#figures")
+                            .textContent()
+                            .contains("offsets 0 to 9 of read-1");
+                });
         try (GroupConsumer member = client.newGroupConsumer(MARKUP, List.of("read"))) {
             Deadline.await(
                     "the member reads", () -> !member.poll(Duration.ofMillis(100)).isEmpty());

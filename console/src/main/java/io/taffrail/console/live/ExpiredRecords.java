@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.cli.group;
+package io.taffrail.console.live;
 
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
 /** Warning of records that were deleted before a group read them, which its lag does not count. */
-final class ExpiredRecords {
+public final class ExpiredRecords {
     private static final long PATIENCE_SECONDS = 5;
 
     private ExpiredRecords() {}
 
     /** Completes with a line for each such partition, as far as leaders answer. Never fails. */
-    static CompletableFuture<List<String>> warnings(Admin admin, GroupDescription group) {
+    public static CompletableFuture<List<String>> warnings(Admin admin, GroupDescription group) {
         List<GroupProgress> asked =
                 group.partitions().stream()
                         .filter(each -> each.hasOffset() && each.lagRecords().isPresent())
@@ -46,7 +46,7 @@ final class ExpiredRecords {
                 .filter(each -> start(each, starts) > each.offset())
                 .map(
                         each ->
-                                "warning: retention or a trim deleted offsets %d to %d of %s before group %s read them"
+                                "retention or a trim deleted offsets %d to %d of %s before group %s read them"
                                         .formatted(
                                                 each.offset(),
                                                 start(each, starts) - 1,
