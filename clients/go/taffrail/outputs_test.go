@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"net"
 	"os"
 	"strings"
 	"testing"
@@ -341,4 +342,32 @@ func TestCloseReturnsTheFailureThatPollHasNotReturned(t *testing.T) {
 	expectOnlyLoss(t, errorOf(consumer.Poll(ctx, BatchOptions{})), out)
 	expectEqual(t, Reason(errorOf(consumer.Poll(ctx, BatchOptions{}))), "CLIENT_CLOSED")
 	expectLeftAt(t, client, topic, 0)
+}
+
+// relay returns a way to the node that lasts as long as the context.
+func relay(ctx context.Context) string {
+	listener := must(net.Listen("tcp", "127.0.0.1:0"))
+	context.AfterFunc(ctx, func() { _ = listener.Close() })
+	go func() {
+		for near, err := listener.Accept(); err == nil; near, err = listener.Accept() {
+			far := must(net.Dial("tcp", os.Getenv("TAFFRAIL_TEST_NODE")))
+			context.AfterFunc(ctx, func() { _, _ = near.Close(), far.Close() })
+			go func() { _, _ = io.Copy(near, far) }()
+			go func() { _, _ = io.Copy(far, near) }()
+		}
+	}()
+	return listener.Addr().String()
+}
+
+func TestAFailedOutputEndsTheLoopWhileNoNodeAnswers(t *testing.T) {
+	ctx, _, topic, out := withOutput(t)
+	life, cut := context.WithCancel(ctx)
+	defer cut()
+	client := must(Connect(ctx, relay(life), WithDeliveryTimeout(time.Second), WithLinger(500*time.Millisecond)))
+	defer func() { _ = client.Close(life) }()
+	expectLoss(t, client.NewConsumer([]string{topic}, topic).Process(ctx, ProcessOptions{}, func(ctx context.Context, r *Record) error {
+		defer cut()
+		return client.SendAsync(ctx, out, Record{Key: r.Value}, nil)
+	}), out)
+	expectError(t, ctx.Err(), nil)
 }

@@ -72,8 +72,16 @@ func (r Record) Header(name string) string {
 	return ""
 }
 
+// WithJSON returns a copy whose value is the result of [json.Marshal].
+func (r Record) WithJSON(value any) (_ Record, err error) {
+	if r.Value, err = json.Marshal(value); err != nil {
+		return Record{}, fmt.Errorf("taffrail: cannot encode the value as JSON: %w", err)
+	}
+	return r, nil
+}
+
 // DecodeJSON passes the value to [json.Unmarshal]. Its error names the record's topic, partition and
-// offset. To send JSON, set Value to the result of [json.Marshal].
+// offset.
 func (r Record) DecodeJSON(into any) error {
 	err := errTombstone
 	if r.Value != nil {

@@ -38,6 +38,12 @@ func TestAValueThatIsNotJSONIsNamedByItsPlace(t *testing.T) {
 	expectEqual(t, order.ID, 4)
 }
 
+func TestAValueIsEncodedAsJSON(t *testing.T) {
+	record := must(Record{Key: []byte("k")}.WithJSON(map[string]int{"id": 4}))
+	expectEqual(t, record, Record{Key: []byte("k"), Value: []byte(`{"id":4}`)})
+	expectMessage(t, errorOf(record.WithJSON(func() {})), "cannot encode the value as JSON")
+}
+
 func TestTheRetentionOfATopicMayHaveAUnit(t *testing.T) {
 	client, topic := withTopic(t)
 	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic + "-3d", Config: map[string]string{"retention.ms": "3d"}}))

@@ -201,6 +201,9 @@ func (s *subscription) keepStreaming(ctx context.Context) {
 		}
 		s.inbox.disconnect()
 		s.mu.Unlock()
+		if loss := s.outputs.loss(); loss != nil { // without a stream, no commit finds it
+			s.onLoss(loss)
+		}
 		failures++
 		s.health.failed(err, time.Now())
 		sleep(ctx, err.backoff(failures))

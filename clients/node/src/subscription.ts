@@ -292,6 +292,8 @@ export class Subscription {
       }
       this.inbox.disconnect();
       this.#outage.failed(error, performance.now());
+      const loss = this.outputs.loss(); // without a stream, no commit finds it
+      if (loss) this.#onLoss(loss);
       await this.connection.sleep(backoffMs(++failures, error), signal);
     }
     this.hasEnded = true;

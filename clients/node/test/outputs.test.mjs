@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { connect } from "taffrail";
-import { node, program, scene, until } from "./support.mjs";
+import { node, program, relay, scene, until } from "./support.mjs";
 
 const options = { skip: !node, timeout: 120_000 };
 
@@ -188,4 +188,15 @@ test("a forwarded record gets a warning only if its partition was changed", opti
   assert.deepEqual(log, []);
   await client.send(topic, { ...records[2], partition: 1 });
   assert.match(log[0], /changed partition/);
+});
+
+test("a failed output ends the loop while no node answers", options, async (t) => {
+  const { topic, out } = await withOutput(t);
+  const { stdout } = await program(`
+    process.on("unhandledRejection", () => {});
+    const client = await connect("${await relay(t, { fatal: "last words" })}", { deliveryTimeout: "1s" });
+    const handle = () => void client.send("${out}", { key: "k", value: "last words" });
+    await client.consume("${topic}", { group: "${topic}" }).process(handle).catch((error) => console.log(error.message));
+    process.exit();`);
+  assert.match(stdout, /is not committed/);
 });

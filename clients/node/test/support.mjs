@@ -45,8 +45,9 @@ export async function scene(t, partitions = 1) {
   };
 }
 
-/** Returns a way to the node. It refuses connections while `isDown`, and drops answers that contain `swallow` once. */
+/** Returns a way to the node. It refuses connections while `isDown`, and drops answers that contain `swallow` once. A call with `fatal` takes it down. */
 export async function relay(t, state) {
+  const cuts = [];
   const server = createServer((near) => {
     state.wasCalled = true;
     if (state.isDown) return near.destroy();
@@ -54,6 +55,11 @@ export async function relay(t, state) {
     const far = createConnection(port, hostname);
     const cut = () => [near, far].forEach((socket) => socket.destroy());
     for (const socket of [near, far]) socket.on("error", cut).on("close", cut);
+    near.on("data", (data) => {
+      state.isDown ||= Boolean(state.fatal) && data.includes(state.fatal);
+      if (state.fatal && state.isDown) cuts.forEach((each) => each());
+    });
+    cuts.push(cut);
     near.pipe(far).on("data", (data) => {
       if (!state.swallow || !data.includes(state.swallow)) return near.write(data);
       state.swallow = undefined;

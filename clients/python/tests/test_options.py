@@ -23,7 +23,7 @@ from taffrail._outage import LOG
 NOW = datetime.now(UTC)
 SECONDS = int(NOW.timestamp())
 DUE = "taffrail-deliver-at"
-TIME, COUNT, START = [-1, nan, "5", "5S", timedelta(1)], [0, -1, nan, "5"], ["first", 1.5, 1 << 70]
+TIME, COUNT, START = [-1, nan, "5", "5S", timedelta(-1)], [0, -1, nan, "5"], ["first", 1.5, 1 << 70]
 RECORD = {
     "value": [{}, ...],
     "json": [object(), nan, {"text": "\ud800"}],
@@ -226,6 +226,17 @@ class OptionsTest(ConsumerCase):
             with client.consume(self.topic, group, release_timeout="2m") as consumer:
                 self.assertEqual(1, len(consumer.poll(1, "1m")))
                 consumer.process_batches(lambda _: consumer.stop(), max_wait="1ms", backoff="1s")
+
+    def test_a_duration_may_be_a_timedelta(self):
+        self.assertEqual(1.5, taffrail.RetryLater(timedelta(milliseconds=1500)).seconds)
+        self.assertIsNone(taffrail.RetryLater(timedelta(-1)).seconds)
+        topic, minute = f"{self.topic}-new", timedelta(minutes=1)
+        self.judge.create_topic(topic, 1, config={"retention.ms": timedelta(days=2)})
+        self.judge.create_queue(topic, topic, timeout_ms=minute)
+        self.judge.send(topic, "d").result(minute)
+        found = {each.name: each.value for each in self.judge.describe_topic(topic).configs}
+        self.assertEqual("172800000", found["retention.ms"])
+        self.assertEqual(60_000, self.judge.describe_queue(topic).settings.timeout_ms)
 
     def test_a_setting_of_a_topic_may_have_a_unit(self):
         self.judge.create_topic(topic := f"{self.topic}-new", 1, config={"retention.ms": "2d"})

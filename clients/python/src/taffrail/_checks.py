@@ -7,6 +7,7 @@ import numbers
 import sys
 import time
 import types
+from datetime import timedelta
 from decimal import Decimal
 
 from google.protobuf.message import Message
@@ -22,12 +23,12 @@ def _wrong_type(name: str, expected: str, value: object) -> TypeError:
 
 def seconds(name: str, value: object, zero: bool = True) -> float:
     """Returns a Duration in seconds."""
-    if isinstance(value, str):
+    if isinstance(value, str | timedelta):
         if not (count := _durations.milliseconds(name, value)) and not zero:
             raise ValueError(f"{name} must be positive, but is {value!r}")
         return count / 1000
     if value is True or not isinstance(value, numbers.Real | Decimal):
-        raise _wrong_type(name, 'a number of seconds, or text such as "30s"', value)
+        raise _wrong_type(name, 'a number of seconds, a timedelta, or text such as "30s"', value)
     if not (float(value) > 0 or (zero and float(value) == 0)):  # also refuses NaN
         raise ValueError(f"{name} must be {'at least 0' if zero else 'positive'}, but is {value}")
     # 5000 and 30000 are usual in milliseconds. Long times in seconds are like 1800 and 86400.

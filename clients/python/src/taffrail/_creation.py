@@ -4,6 +4,7 @@
 import numbers
 import re
 from collections.abc import Mapping
+from datetime import timedelta
 from typing import TypeAlias
 
 from taffrail import _checks, _doubts, _durations
@@ -12,7 +13,7 @@ from taffrail._tasks import QueueOptions
 from taffrail.v1 import admin_service_pb2 as admin
 from taffrail.v1 import queue_service_pb2 as queues
 
-Config: TypeAlias = Mapping[str, str | float | bool]
+Config: TypeAlias = Mapping[str, str | float | bool | timedelta]
 
 
 def topic_request(
@@ -30,6 +31,8 @@ def topic_request(
 
 
 def _setting(key: str, value: object) -> str:
+    if isinstance(value, timedelta) and key.endswith(".ms"):
+        value = _durations.milliseconds(key, value)
     if isinstance(value, float) and value.is_integer():
         value = int(value)
     if isinstance(value, numbers.Real):
@@ -58,7 +61,7 @@ def queue_request(
     request = queues.PutQueueRequest(start=start_position(start), mode=queues.PUT_MODE_CREATE)
     _checks.field(request, "queue", queue)
     for name, value in {"topic": topic, **options}.items():
-        if name.endswith("_ms") and isinstance(value, str):
+        if name.endswith("_ms") and isinstance(value, str | timedelta):
             value = _durations.milliseconds(name, value)
         _checks.field(request.settings, name, value)
         if name not in ("ordered", "delay_ms"):

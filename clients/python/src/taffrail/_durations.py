@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Durations as text, in the units of the command line."""
+"""Durations as timedelta, or as text in the units of the command line."""
 
 import re
+from datetime import timedelta
 from fractions import Fraction
 from typing import TypeAlias
 
-Duration: TypeAlias = float | str
-"""Seconds, or text with a unit, such as "500ms", "30s" or "7d"."""
+Duration: TypeAlias = float | str | timedelta
+"""Seconds, a timedelta, or text with a unit, such as "500ms", "30s" or "7d"."""
 
 _UNIT_MS = {
     "ms": 1,
@@ -20,7 +21,11 @@ _UNIT_MS = {
 _FORM = re.compile(r"([0-9]{1,18}(?:\.[0-9]{1,18})?) ?([a-z]+)")
 
 
-def milliseconds(name: str, text: str) -> int:
+def milliseconds(name: str, text: str | timedelta) -> int:
+    if isinstance(text, timedelta):
+        if text < timedelta(0):
+            raise ValueError(f"{name} must not be negative, but is {text!r}")
+        return -(-text // timedelta(milliseconds=1))  # up, because 0 often means the default
     found = _FORM.fullmatch(text.strip())
     if not found or found[2] not in _UNIT_MS:
         raise ValueError(

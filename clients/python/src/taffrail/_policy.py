@@ -3,6 +3,7 @@
 
 import numbers
 from dataclasses import dataclass
+from datetime import timedelta
 from decimal import Decimal
 from typing import Literal, TypeAlias, TypeVar, get_args
 
@@ -25,6 +26,8 @@ class RetryLater(Exception):
     """
 
     def __init__(self, seconds: Duration | None = None) -> None:
+        if isinstance(seconds, timedelta):
+            seconds = seconds.total_seconds()
         if isinstance(seconds, numbers.Real | Decimal) and float(seconds) < 0:
             seconds = None
         try:

@@ -321,6 +321,9 @@ class Subscription:
                     return
                 failures += 1
                 self._disconnect(error)
+                self.outputs.review()  # without a stream, no commit finds a failed output
+                if self.outputs.loss:
+                    self._on_loss(self.outputs.loss)
                 has_warned = has_warned or self._warn_if_expired()
                 self.over.wait(backoff(failures, error))
             except Exception as bug:  # the application must not wait for a thread that has ended

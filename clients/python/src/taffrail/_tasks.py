@@ -2,6 +2,7 @@
 """Tasks of a work queue, and the outcomes of their handlers."""
 
 import threading
+from datetime import timedelta
 from typing import NamedTuple, TypedDict
 
 from taffrail._policy import Reject, RetryLater, find
@@ -48,15 +49,15 @@ class Task(_Fields):
 
 
 class QueueOptions(TypedDict, total=False):
-    """Settings of a queue, as in the API's QueueSettings. A time may be text, such as "30s"."""
+    """Settings of a queue, as in the API's QueueSettings. A time may be a timedelta or "30s"."""
 
     dead_topic: str
     ordered: bool
     max_attempts: int
-    backoff_ms: int | str
-    max_backoff_ms: int | str
-    timeout_ms: int | str
-    delay_ms: int | str
+    backoff_ms: int | str | timedelta
+    max_backoff_ms: int | str | timedelta
+    timeout_ms: int | str | timedelta
+    delay_ms: int | str | timedelta
     max_open: int
 
 

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.model.batch.RecordHeader;
 import io.taffrail.model.group.GrantedPosition;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.util.List;
@@ -131,6 +132,28 @@ public final class ConsumerRecord {
      */
     public String valueText() {
         return value == null ? null : text("value", ByteBuffer.wrap(value));
+    }
+
+    /**
+     * Returns the value as an object, or null for a tombstone. Fields that the type lacks are
+     * ignored. It needs {@code jackson-databind} 2.
+     *
+     * @throws IllegalStateException if the value is not JSON of that type
+     */
+    public <T> T valueJson(Class<T> type) {
+        try {
+            return value == null ? null : JsonValues.decode(value, type);
+        } catch (IOException e) {
+            throw new IllegalStateException(
+                    "the value of the record at offset %s of topic %s, partition %s, is not JSON of %s: %s"
+                            .formatted(
+                                    offset,
+                                    topic(),
+                                    partition(),
+                                    type.getSimpleName(),
+                                    e.getMessage()),
+                    e);
+        }
     }
 
     /**

@@ -4,6 +4,7 @@ package io.taffrail.client;
 import io.taffrail.client.connection.Doubts;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordHeader;
+import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,6 +67,21 @@ public final class ProducerRecord {
     /** Creates a record with a key from text, encoded in UTF-8. */
     public static ProducerRecord of(String topic, String key, String value) {
         return of(topic, utf8(key), utf8(value));
+    }
+
+    /**
+     * Creates a record whose value is an object as JSON. It needs {@code jackson-databind} 2.
+     *
+     * @param key null for a record without a key
+     * @throws IllegalArgumentException if Jackson cannot write the object
+     */
+    public static ProducerRecord ofJson(String topic, String key, Object value) {
+        try {
+            return of(topic, utf8(key), JsonValues.encode(value));
+        } catch (IOException e) {
+            throw new IllegalArgumentException(
+                    "the value cannot be written as JSON: " + e.getMessage(), e);
+        }
     }
 
     /** Returns a copy of this record that goes to the given partition, regardless of its key. */
