@@ -13,6 +13,7 @@ import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
 import io.taffrail.broker.forward.ForwardOutcome;
+import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.stream.ByteBudget;
@@ -308,15 +309,13 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
             Consumer<ReadResponse> onAnswer,
             Consumer<Status> onError) {
         reserve();
+        Forwarding forwarding = services.environment().forwarding();
+        Duration atMost = timeToAnswer.plusMillis(request.getMaxWaitMs());
         CompletableFuture<ForwardOutcome<ReadResponse>> asked =
-                services.environment()
-                        .forwarding()
-                        .read(
-                                request.build(),
-                                timeToAnswer.plusMillis(request.getMaxWaitMs()),
-                                trace,
-                                leader.orElseThrow(),
-                                address);
+                isForLeader
+                        ? forwarding.readInTurn(request.build(), atMost, leader.orElseThrow())
+                        : forwarding.read(
+                                request.build(), atMost, trace, leader.orElseThrow(), address);
         elsewhere = asked;
         var unused =
                 asked.thenAccept(

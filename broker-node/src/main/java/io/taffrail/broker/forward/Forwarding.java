@@ -44,10 +44,12 @@ import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -56,7 +58,10 @@ import java.util.function.Consumer;
 public final class Forwarding {
     private final PeerChannels peers;
     private final LeadershipWatch leaderships;
+    private final ClusterView cluster;
     private final Executor executor;
+    private final CallsInTurn<AskCoordinatorRequest, AskCoordinatorResponse> queueQuestions;
+    private final CallsInTurn<ReadRequest, ReadResponse> queueReads;
     private final LongAdder writtenBytes = new LongAdder();
     private final LongAdder readBytes = new LongAdder();
 
@@ -74,7 +79,20 @@ public final class Forwarding {
             Clock clock) {
         this.peers = peers;
         this.leaderships = new LeadershipWatch(cluster, timer, clock);
+        this.cluster = cluster;
         this.executor = executor;
+        this.queueQuestions = inTurn(CoordinatorServiceGrpc.getAskInTurnMethod(), timer);
+        this.queueReads = inTurn(CoordinatorServiceGrpc.getReadInTurnMethod(), timer);
+    }
+
+    private <Q, R> CallsInTurn<Q, R> inTurn(
+            MethodDescriptor<Q, R> method, ScheduledExecutorService timer) {
+        CallOptions options = CallOptions.DEFAULT.withExecutor(executor);
+        return new CallsInTurn<>(address -> channel(address).newCall(method, options), timer);
+    }
+
+    private boolean mayAskInTurn() {
+        return cluster.image().featureLevel() >= FeatureLevel.CALLS_IN_TURN;
     }
 
     /** Returns the size of the writes that this broker has passed on. */
@@ -152,24 +170,38 @@ public final class Forwarding {
             TraceContext trace,
             Elsewhere leader,
             HostPort address) {
-        ReadRequest request =
-                asked.toBuilder()
-                        .setTopicId(leader.partition().topicId().toString())
-                        .setLeaderEpoch(leader.leaderEpoch())
-                        .setRouting(Routing.ROUTING_DIRECT_ONLY)
-                        .build();
+        ReadRequest request = direct(asked, leader);
         ListenableFuture<ReadResponse> answer =
                 ClientCalls.futureUnaryCall(
                         traced(channel(address), trace)
                                 .newCall(LogServiceGrpc.getReadMethod(), within(atMost)),
                         request);
-        GrpcFutures.whenDone(
-                answer,
-                response ->
-                        response.getRecordsList()
-                                .forEach(each -> readBytes.add(each.getSerializedSize())),
-                failure -> {});
+        GrpcFutures.whenDone(answer, this::count, failure -> {});
         return outcome(answer, leader);
+    }
+
+    /** Does the same at the leader, for this broker itself, which reads again and again. */
+    public CompletableFuture<ForwardOutcome<ReadResponse>> readInTurn(
+            ReadRequest asked, Duration atMost, Elsewhere leader) {
+        if (!mayAskInTurn()) {
+            return read(asked, atMost, TraceContext.NONE, leader, leader.leaderAddress());
+        }
+        CompletableFuture<ReadResponse> answer =
+                queueReads.ask(leader.leaderAddress(), direct(asked, leader), atMost);
+        var unused = answer.thenAccept(this::count);
+        return outcome(answer, answer, leader);
+    }
+
+    private static ReadRequest direct(ReadRequest asked, Elsewhere leader) {
+        return asked.toBuilder()
+                .setTopicId(leader.partition().topicId().toString())
+                .setLeaderEpoch(leader.leaderEpoch())
+                .setRouting(Routing.ROUTING_DIRECT_ONLY)
+                .build();
+    }
+
+    private void count(ReadResponse response) {
+        response.getRecordsList().forEach(each -> readBytes.add(each.getSerializedSize()));
     }
 
     /**
@@ -247,11 +279,15 @@ public final class Forwarding {
     /** Sends a request to the coordinator of consumer groups. The future never fails. */
     public CompletableFuture<ForwardOutcome<AskCoordinatorResponse>> askCoordinator(
             AskCoordinatorRequest request, Duration atMost, Elsewhere leader) {
-        return ask(
-                CoordinatorServiceGrpc.getAskCoordinatorMethod(),
-                request.toBuilder().setCoordinator(coordinator(leader)).build(),
-                atMost,
-                leader);
+        AskCoordinatorRequest addressed =
+                request.toBuilder().setCoordinator(coordinator(leader)).build();
+        // Each task causes such requests, so a new call for each would be most of their cost.
+        if ((request.getQueue().hasPoll() || request.getQueue().hasSettle()) && mayAskInTurn()) {
+            CompletableFuture<AskCoordinatorResponse> answer =
+                    queueQuestions.ask(leader.leaderAddress(), addressed, atMost);
+            return outcome(answer, answer, leader);
+        }
+        return ask(CoordinatorServiceGrpc.getAskCoordinatorMethod(), addressed, atMost, leader);
     }
 
     /**
@@ -300,19 +336,27 @@ public final class Forwarding {
     }
 
     private static <T> CompletableFuture<ForwardOutcome<T>> outcome(
-            ListenableFuture<T> answer, Elsewhere leader) {
-        CompletableFuture<ForwardOutcome<T>> outcome = new CompletableFuture<>();
-        GrpcFutures.whenDone(
-                answer,
-                response -> outcome.complete(new ForwardOutcome.Answered<>(response)),
-                thrown ->
-                        outcome.complete(
-                                new ForwardOutcome.Failed<>(LeaderAnswers.ended(thrown, leader))));
+            ListenableFuture<T> call, Elsewhere leader) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        GrpcFutures.whenDone(call, answer::complete, answer::completeExceptionally);
+        return outcome(answer, call, leader);
+    }
+
+    /** Returns the outcome of an answer. Cancelling it cancels {@code call}. */
+    private static <T> CompletableFuture<ForwardOutcome<T>> outcome(
+            CompletableFuture<T> answer, Future<T> call, Elsewhere leader) {
+        CompletableFuture<ForwardOutcome<T>> outcome =
+                answer.handle(
+                        (response, thrown) ->
+                                thrown == null
+                                        ? new ForwardOutcome.Answered<>(response)
+                                        : new ForwardOutcome.Failed<>(
+                                                LeaderAnswers.ended(thrown, leader)));
         var unused =
                 outcome.whenComplete(
                         (done, thrown) -> {
                             if (outcome.isCancelled()) {
-                                answer.cancel(true); // without "true", the call would continue
+                                call.cancel(true); // without "true", the call would continue
                             }
                         });
         return outcome;

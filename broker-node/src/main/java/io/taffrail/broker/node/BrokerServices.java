@@ -167,6 +167,7 @@ final class BrokerServices implements AutoCloseable {
                         held.finder(),
                         links.forwarding(),
                         fetch::listOffsets,
+                        fetch::read,
                         threads.groups(),
                         threads.workers(),
                         threads.readers(),

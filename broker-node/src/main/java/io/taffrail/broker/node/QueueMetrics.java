@@ -53,6 +53,14 @@ final class QueueMetrics implements MultiCollector {
                         "taffrail_queue_memory_limit_bytes",
                         "Value of queues.max.bytes",
                         reports.limitBytes()),
+                total(
+                        "taffrail_queue_deliveries",
+                        "Tasks that this broker's coordinators have sent to workers",
+                        reports.deliveredTasks()),
+                total(
+                        "taffrail_queue_reserved_deliveries",
+                        "Tasks that were sent without waiting for a write of their queue, because they were reserved for a worker",
+                        reports.reservedTasks()),
                 gauge(
                         "taffrail_queue_tasks",
                         "Unfinished records of the queue: unread, waiting, delayed, held or dying",
@@ -164,6 +172,12 @@ final class QueueMetrics implements MultiCollector {
                 name,
                 help,
                 Stream.of(new GaugeDataPointSnapshot((double) value, Labels.EMPTY, null)));
+    }
+
+    private static MetricSnapshot total(String name, String help, long value) {
+        return new CounterSnapshot(
+                new MetricMetadata(name, help),
+                List.of(new CounterDataPointSnapshot((double) value, Labels.EMPTY, null, 0)));
     }
 
     private static MetricSnapshot gauge(

@@ -15,6 +15,7 @@ import io.taffrail.broker.task.Delivery;
 import io.taffrail.broker.task.Grant;
 import io.taffrail.broker.task.Holder;
 import io.taffrail.broker.task.Poll;
+import io.taffrail.broker.task.QueueRecord;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.broker.task.QueueTable;
 import io.taffrail.broker.task.Queues;
@@ -22,6 +23,7 @@ import io.taffrail.broker.task.TaskQueue;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -317,7 +319,12 @@ final class CoordinatedQueues implements QueueCoordinator {
             return false;
         }
         int featureLevel = environment.cluster().image().featureLevel();
-        rounds.begin(QueueRecords.batches(queues.takeRecords(), now.wallMs(), featureLevel));
+        List<QueueRecord> records = queues.takeRecords();
+        if (featureLevel >= FeatureLevel.RESERVED_TASKS && !records.isEmpty()) {
+            Grant last = queues.lastGrant();
+            rounds.afterCommit(() -> queues.onCommitted(last), why -> {});
+        }
+        rounds.begin(QueueRecords.batches(records, now.wallMs(), featureLevel));
         return true;
     }
 
@@ -336,14 +343,19 @@ final class CoordinatedQueues implements QueueCoordinator {
 
     private void deliver(String name, Delivery delivery) {
         CompletableFuture<QueueResponse> answer = polls.take(name, delivery.poll());
+        environment.reports().onDelivery(delivery);
+        if (!delivery.tasks().isEmpty()) {
+            rounds.onTasksDealt();
+        }
+        if (delivery.isReserved()) {
+            answer.complete(WorkTranslator.toProto(name, delivery));
+            return;
+        }
         long bytes =
                 delivery.tasks().stream()
                         .mapToLong(task -> task.record().content().heapBytes())
                         .sum();
         countUnsent(bytes);
-        if (!delivery.tasks().isEmpty()) {
-            rounds.onTasksDealt();
-        }
         rounds.afterCommit(
                 () -> {
                     countUnsent(-bytes);

@@ -10,12 +10,14 @@ import io.taffrail.api.internal.v1.StoredHolder;
 import io.taffrail.api.internal.v1.StoredOpenTask;
 import io.taffrail.api.internal.v1.StoredPage;
 import io.taffrail.api.internal.v1.StoredQueue;
+import io.taffrail.api.internal.v1.StoredReservation;
 import io.taffrail.api.internal.v1.StoredTaskState;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.task.Grant;
 import io.taffrail.broker.task.Holder;
 import io.taffrail.broker.task.QueueRecord;
+import io.taffrail.broker.task.Reservation;
 import io.taffrail.broker.task.StoredTask;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
@@ -101,7 +103,7 @@ final class QueueRecords {
             return cursor.value().map(QueueRecords::stored);
         }
         if (record instanceof QueueRecord.OfPage page) {
-            return page.value().map(QueueRecords::stored);
+            return page.value().map(tasks -> stored(tasks, featureLevel));
         }
         return ((QueueRecord.OfQueue) record)
                 .value()
@@ -127,10 +129,29 @@ final class QueueRecords {
                         .setCompactedBelow(cursor.seen().compactedBelow());
         cursor.seen().endOffset().ifPresent(stored::setEndOffset);
         cursor.limit().ifPresent(stored::setLimit);
+        cursor.reservation().map(QueueRecords::stored).ifPresent(stored::setReservation);
         return stored.build();
     }
 
-    private static StoredPage stored(QueueRecord.Page page) {
+    private static StoredReservation stored(Reservation reservation) {
+        return StoredReservation.newBuilder()
+                .setHolder(stored(reservation.holder()))
+                .setGrantEpoch(reservation.grant().epoch())
+                .setGrantNumber(reservation.grant().number())
+                .setAfterNumber(reservation.after().number())
+                .setMaxBytes(reservation.maxBytes())
+                .setUntilMs(reservation.untilMs())
+                .build();
+    }
+
+    private static StoredHolder stored(Holder holder) {
+        return StoredHolder.newBuilder()
+                .setWorkerId(holder.workerId())
+                .setPrincipal(holder.principal().orElse(""))
+                .build();
+    }
+
+    private static StoredPage stored(QueueRecord.Page page, int featureLevel) {
         StoredPage.Builder stored =
                 StoredPage.newBuilder()
                         .setGenerationEpoch(page.generation().epoch())
@@ -147,16 +168,13 @@ final class QueueRecords {
                             .setAttempts(task.attempts())
                             .setLosses(task.losses())
                             .setDueMs(task.dueMs())
+                            .setPauseMs(
+                                    featureLevel < FeatureLevel.TASK_PAUSES ? 0 : task.pauseMs())
                             .setHolder(task.holder().map(holders::indexOf).orElse(-1) + 1)
                             .setGrantEpoch(task.grant().epoch())
                             .setGrantNumber(task.grant().number()));
         }
-        holders.forEach(
-                holder ->
-                        stored.addHolders(
-                                StoredHolder.newBuilder()
-                                        .setWorkerId(holder.workerId())
-                                        .setPrincipal(holder.principal().orElse(""))));
+        holders.forEach(holder -> stored.addHolders(stored(holder)));
         return stored.build();
     }
 
@@ -220,21 +238,30 @@ final class QueueRecords {
                         stored.hasEndOffset()
                                 ? OptionalLong.of(stored.getEndOffset())
                                 : OptionalLong.empty(),
-                        stored.getCompactedBelow()));
+                        stored.getCompactedBelow()),
+                stored.hasReservation()
+                        ? Optional.of(reservation(stored.getReservation()))
+                        : Optional.empty());
+    }
+
+    private static Reservation reservation(StoredReservation stored) {
+        return new Reservation(
+                holder(stored.getHolder()),
+                new Grant(stored.getGrantEpoch(), stored.getAfterNumber()),
+                new Grant(stored.getGrantEpoch(), stored.getGrantNumber()),
+                stored.getMaxBytes(),
+                stored.getUntilMs());
+    }
+
+    private static Holder holder(StoredHolder stored) {
+        return new Holder(
+                stored.getWorkerId(),
+                GroupTranslator.unlessEmpty(stored.getPrincipal()).map(String::intern));
     }
 
     private static QueueRecord.Page page(StoredPage stored) {
         List<Optional<Holder>> holders = new ArrayList<>(List.of(Optional.empty()));
-        stored.getHoldersList()
-                .forEach(
-                        holder ->
-                                holders.add(
-                                        Optional.of(
-                                                new Holder(
-                                                        holder.getWorkerId(),
-                                                        GroupTranslator.unlessEmpty(
-                                                                        holder.getPrincipal())
-                                                                .map(String::intern)))));
+        stored.getHoldersList().forEach(holder -> holders.add(Optional.of(holder(holder))));
         return new QueueRecord.Page(
                 new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
                 stored.getTasksList().stream()
@@ -248,6 +275,7 @@ final class QueueRecords {
                                                 task.getAttempts(),
                                                 task.getLosses(),
                                                 task.getDueMs(),
+                                                task.getPauseMs(),
                                                 holders.get(task.getHolder()),
                                                 new Grant(
                                                         task.getGrantEpoch(),

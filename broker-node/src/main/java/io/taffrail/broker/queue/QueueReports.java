@@ -4,12 +4,14 @@ package io.taffrail.broker.queue;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.QueueDescription;
+import io.taffrail.broker.task.Delivery;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Last surveys of the queues that this broker coordinates, for metrics and health. They are a few
@@ -27,6 +29,8 @@ public final class QueueReports {
 
     private final Map<QueueSurvey, List<Report>> reports = new ConcurrentHashMap<>();
     private final long limitBytes;
+    private final LongAdder delivered = new LongAdder();
+    private final LongAdder reserved = new LongAdder();
     private volatile long usedBytes;
 
     QueueReports(long limitBytes) {
@@ -36,6 +40,21 @@ public final class QueueReports {
     void publish(QueueSurvey survey, List<Report> found, long allUsedBytes) {
         reports.put(survey, found);
         usedBytes = allUsedBytes;
+    }
+
+    void onDelivery(Delivery delivery) {
+        delivered.add(delivery.tasks().size());
+        reserved.add(delivery.isReserved() ? 1 : 0);
+    }
+
+    /** Returns the number of tasks that this broker's coordinators have sent to workers. */
+    public long deliveredTasks() {
+        return delivered.sum();
+    }
+
+    /** Returns how many of those did not wait for a commit (Q17). */
+    public long reservedTasks() {
+        return reserved.sum();
     }
 
     void withdraw(QueueSurvey survey) {

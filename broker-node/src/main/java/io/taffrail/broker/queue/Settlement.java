@@ -98,7 +98,9 @@ record Settlement(
                                             .setCause(why.message())));
         }
         stop.ifPresent(
-                resume -> queue.stop(new Holder(resume.workerId(), principal), resume.received()));
+                resume ->
+                        queue.stop(
+                                new Holder(resume.workerId(), principal), resume.received(), now));
         return response.build();
     }
 }

@@ -10,10 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Decisions on which worker gets which task (Q2, Q4, Q6, Q14). */
+/** Decisions on which worker gets which task (Q2, Q4, Q6, Q14, Q17). */
 final class Dealing {
     /** Longest time for which a worker whose process has frozen keeps its lease. */
     private static final long FROZEN_MS = 30_000;
@@ -23,18 +24,23 @@ final class Dealing {
     private final Feeding feeding;
     private final Grants grants;
     private final QueueMemory.Account records;
+    private final Reservations reservations;
+    private final InheritedReservations inherited;
 
     Dealing(
             TaskTable table,
             Workers workers,
             Feeding feeding,
             Grants grants,
+            InheritedReservations inherited,
             QueueMemory.Account records) {
         this.table = table;
         this.workers = workers;
         this.feeding = feeding;
         this.grants = grants;
         this.records = records;
+        this.reservations = new Reservations(table, workers, feeding, grants);
+        this.inherited = inherited;
     }
 
     /** New tasks for one poll. */
@@ -47,6 +53,7 @@ final class Dealing {
         final int turn;
         final List<Dealt> tasks = new ArrayList<>();
         long bytes;
+        boolean beginsReserved;
 
         Hand(Seat seat, int turn) {
             this.seat = seat;
@@ -61,16 +68,25 @@ final class Dealing {
 
     /** Answers the polls for which there is news, or which have waited long enough. */
     List<Delivery> deal(long nowMs) {
+        inherited.holdRead(nowMs);
         Map<Worker, Hand> hands = hands();
         endWithholding(nowMs);
+        reservations.fulfilled(nowMs).forEach(lane -> giveReserved(lane, hands, nowMs));
         fill(hands.values(), nowMs);
+        inherited.prune();
+        reservations.renew(nowMs);
         List<Delivery> deliveries = new ArrayList<>();
         for (Seat seat : List.copyOf(workers.polling())) {
             Worker worker = seat.worker;
             Poll poll = seat.poll;
             Hand hand = hands.get(worker);
-            List<Dealt> tasks =
-                    hand != null && hand.seat == seat ? hand.tasks : missedTasks(worker, poll);
+            boolean hasHand = hand != null && hand.seat == seat;
+            List<Dealt> tasks = hasHand ? hand.tasks : missedTasks(worker, poll);
+            boolean isReserved =
+                    hasHand
+                            && hand.beginsReserved
+                            && tasks.size() == 1
+                            && seat.unannounced.isEmpty();
             boolean idle = worker.load() == 0;
             if (!tasks.isEmpty()
                     || !seat.unannounced.isEmpty()
@@ -78,7 +94,12 @@ final class Dealing {
                     || nowMs >= seat.answerMs) {
                 deliveries.add(
                         new Delivery(
-                                poll, tasks, List.copyOf(seat.unannounced), worker.stopped, idle));
+                                poll,
+                                tasks,
+                                List.copyOf(seat.unannounced),
+                                worker.stopped,
+                                idle,
+                                isReserved));
                 seat.unannounced.clear();
                 workers.endPoll(seat);
             }
@@ -91,7 +112,9 @@ final class Dealing {
         Map<Worker, Hand> hands = new LinkedHashMap<>();
         for (Seat seat : workers.polling()) {
             workers.forgetLostAfter(seat.worker, seat.poll.received());
-            if (hasRoom(seat) && seat.worker.held.higherKey(seat.poll.received()) == null) {
+            if (hasRoom(seat)
+                    && seat.worker.held.higherKey(seat.poll.received()) == null
+                    && inherited.limitOf(seat.worker).isEmpty()) {
                 hands.putIfAbsent(seat.worker, new Hand(seat, hands.size()));
             }
         }
@@ -117,6 +140,33 @@ final class Dealing {
         }
     }
 
+    /** Gives a reserved record to its worker, if Q1 and Q14 would let that get it anyway. */
+    private void giveReserved(Lane lane, Map<Worker, Hand> hands, long nowMs) {
+        Reservation reservation = lane.reservation().orElseThrow();
+        Worker worker = workers.find(reservation.holder().workerId()).orElseThrow();
+        Hand hand = hands.get(worker);
+        if (hand != null
+                && hand.seat.poll.received().equals(reservation.after())
+                && table.hasPlace(lane)
+                && lane.delayMs(table.settings()) == 0
+                && table.nextFor(worker) == null
+                && hands.keySet().stream().allMatch(other -> other.load() >= worker.load())) {
+            hand.beginsReserved = true;
+            hand.bytes += feeding.first(lane).bytes();
+            hold(feeding.open(lane), hand, reservation.grant(), nowMs);
+        }
+    }
+
+    private void hold(Task task, Hand hand, Grant grant, long nowMs) {
+        TaskRecord record = task.record;
+        Worker worker = hand.seat.worker;
+        table.hold(task, worker, grant, nowMs);
+        hand.tasks.add(new Dealt(task.id(), record, task.attempts));
+        worker.soleGrant = worker.seats.size() == 1 ? grant : Grant.NONE;
+        worker.maxBytes = hand.seat.poll.maxBytes();
+        reservations.onTask(task.lane, nowMs);
+    }
+
     private static boolean hasRoom(Seat seat) {
         return !seat.worker.stopped
                 && !seat.poll.ends()
@@ -128,7 +178,7 @@ final class Dealing {
      */
     private void fill(Collection<Hand> hands, long nowMs) {
         NavigableSet<Hand> open = new TreeSet<>(Hand.LEAST_LOADED);
-        open.addAll(hands);
+        hands.stream().filter(hand -> hasRoom(hand.seat)).forEach(open::add);
         while (!open.isEmpty()) {
             Task task = table.nextFor(open.first().seat.worker);
             if (task == null) {
@@ -159,14 +209,12 @@ final class Dealing {
 
     /** Adds a task to a hand if it fits. A full hand leaves {@code open}. */
     private void give(Task task, Hand hand, Set<Hand> open, long nowMs) {
-        TaskRecord record = task.record;
         open.remove(hand); // before its load changes its place in the order
-        hand.bytes += record.bytes();
+        hand.bytes += task.record.bytes();
         if (hand.bytes > hand.seat.poll.maxBytes()) {
             return;
         }
-        table.hold(task, hand.seat.worker, grants.next(), nowMs);
-        hand.tasks.add(new Dealt(task.id(), record, task.attempts));
+        hold(task, hand, grants.next(), nowMs);
         if (hasRoom(hand.seat)) {
             open.add(hand);
         }
@@ -187,7 +235,11 @@ final class Dealing {
         List<Dealt> tasks = new ArrayList<>();
         long bytes = 0;
         boolean sends = true;
+        Optional<Grant> limit = inherited.limitOf(worker);
         for (Task task : worker.held.tailMap(poll.received(), false).values()) {
+            if (limit.isPresent() && task.grant.isAfter(limit.get())) {
+                break;
+            }
             boolean isNext = sends;
             sends =
                     sends

@@ -10,9 +10,16 @@ import java.util.List;
  * @param lost tasks that were taken from the worker. Each takes room until it is settled (Q3)
  * @param stopped whether the worker has asked for no more tasks
  * @param idle whether the worker holds nothing
+ * @param isReserved whether it is only a task that was reserved, and so need not wait for a commit
+ *     (Q17)
  */
 public record Delivery(
-        Poll poll, List<Dealt> tasks, List<TaskId> lost, boolean stopped, boolean idle) {
+        Poll poll,
+        List<Dealt> tasks,
+        List<TaskId> lost,
+        boolean stopped,
+        boolean idle,
+        boolean isReserved) {
     /**
      * Task for a worker.
      *

@@ -70,13 +70,34 @@ final class Feeding {
     boolean openNext() {
         for (Supply supply : stocked) {
             if (!isBlocked(supply, supply.first().appendTimeMs())) {
-                stocked.remove(supply);
-                table.open(supply.lane, supply.take());
-                afterChange(supply);
+                open(supply.lane);
                 return true;
             }
         }
         return false;
+    }
+
+    /** Opens the task for the record at a lane's cursor, which must be in memory. */
+    Task open(Lane lane) {
+        Supply supply = supplies.get(lane.partition);
+        stocked.remove(supply);
+        Task task = table.open(lane, supply.take());
+        afterChange(supply);
+        return task;
+    }
+
+    /** Returns the record at a lane's cursor, or null if it is not in memory. */
+    TaskRecord first(Lane lane) {
+        return table.has(lane) ? supplies.get(lane.partition).first() : null;
+    }
+
+    /** Returns whether the record that a lane's reservation is for is in memory. */
+    boolean hasReservedRecord(Lane lane) {
+        TaskRecord record = first(lane);
+        return record != null
+                && lane.reservation()
+                        .filter(own -> own.covers(lane.cursor().position(), record))
+                        .isPresent();
     }
 
     private boolean isBlocked(Supply supply, long appendTimeMs) {
@@ -200,8 +221,12 @@ final class Feeding {
         supply.failure = Optional.empty();
         if (result instanceof Read.Failed failed) {
             supply.failure = Optional.of(failed.failure());
-            supply.pausedUntilMs = nowMs + PAUSE_MS;
-        } else if (result instanceof Read.Deleted deleted) {
+            supply.pausedUntilMs = nowMs + supply.nextPauseMs;
+            supply.nextPauseMs = PAUSE_MS;
+            return;
+        }
+        supply.nextPauseMs = 0;
+        if (result instanceof Read.Deleted deleted) {
             onLogStart(supply.lane, deleted.logStartOffset());
         } else if (!read.ofCursor()) {
             onTasksRead(supply, read, result, nowMs);

@@ -8,6 +8,7 @@ import java.util.Optional;
 /** Source of the grants of one coordinator, in ascending order. */
 final class Grants {
     private Grant last;
+    private Optional<Grant> committed = Optional.empty();
 
     Grants(Grant last) {
         this.last = last;
@@ -20,6 +21,18 @@ final class Grants {
 
     Grant last() {
         return last;
+    }
+
+    void onCommitted(Grant upTo) {
+        committed = Optional.of(upTo);
+    }
+
+    boolean areCommitsReported() {
+        return committed.isPresent();
+    }
+
+    boolean isCommitted(Grant grant) {
+        return committed.isPresent() && !grant.isAfter(committed.get());
     }
 
     /** Returns why a grant cannot be judged here: a later coordinator has given it. */

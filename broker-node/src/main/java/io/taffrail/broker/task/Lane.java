@@ -40,6 +40,7 @@ final class Lane {
     private Census census;
     private long surveyedOffset;
     private Optional<Cursor> stored;
+    private boolean isReservationUsed; // that of the stored cursor
 
     /** Cursor after its last move back, which must reach the log before the pages do (Q13). */
     private Optional<Cursor> rewound = Optional.empty();
@@ -172,7 +173,46 @@ final class Lane {
         if (seen.endOffset().orElse(Long.MAX_VALUE) < census.end().offset()) {
             forgetCensus();
         }
-        cursor = new Cursor(cursor.generation(), cursor.position(), cursor.limit(), seen);
+        cursor =
+                new Cursor(
+                        cursor.generation(),
+                        cursor.position(),
+                        cursor.limit(),
+                        seen,
+                        reservation());
+    }
+
+    /** Returns the reservation of the record at the cursor. Each move of the cursor ends it. */
+    Optional<Reservation> reservation() {
+        return cursor.reservation();
+    }
+
+    void reserve(Optional<Reservation> reservation) {
+        cursor = cursor.with(reservation);
+    }
+
+    /** Called when a task of this lane is given to a worker. */
+    void onHeld(Grant grant) {
+        if (storedReservation().filter(own -> own.grant().equals(grant)).isPresent()) {
+            isReservationUsed = true;
+        }
+    }
+
+    private Optional<Reservation> storedReservation() {
+        return stored.isPresent() ? stored.get().reservation() : Optional.empty();
+    }
+
+    /**
+     * Adds the record that ends an unused reservation. It comes before the pages of all lanes,
+     * which may give the worker's room to another task (Q17).
+     */
+    void takeCancellation(String queue, List<QueueRecord> records) {
+        if (!isReservationUsed
+                && storedReservation().isPresent()
+                && !storedReservation().equals(reservation())) {
+            write(queue, rewound.orElse(stored.orElseThrow().with(Optional.empty())), records);
+        }
+        isReservationUsed = false;
     }
 
     void advance(LogPosition position) {

@@ -34,7 +34,21 @@ public sealed interface QueueRecord {
      * @param generation grant of the last reset, or of the start (Q13)
      * @param limit for the dead topic, the offset up to which it is read (Q11)
      */
-    record Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {
+    record Cursor(
+            Grant generation,
+            LogPosition position,
+            OptionalLong limit,
+            Seen seen,
+            Optional<Reservation> reservation) {
+        /** Creates a cursor without a reservation. */
+        Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {
+            this(generation, position, limit, seen, Optional.empty());
+        }
+
+        Cursor with(Optional<Reservation> next) {
+            return new Cursor(generation, position, limit, seen, next);
+        }
+
         /**
          * Returns the first offset of a dead topic that no redrive has covered. The position is
          * beyond the limit after a deletion of records.

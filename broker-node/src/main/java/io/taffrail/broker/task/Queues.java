@@ -177,6 +177,14 @@ public final class Queues {
         return grants.last();
     }
 
+    /**
+     * Notes that the records are committed which were taken when this was the {@link #lastGrant}.
+     * Queues make no reservations before the first call (Q17).
+     */
+    public void onCommitted(Grant lastGrant) {
+        grants.onCommitted(lastGrant);
+    }
+
     /** Frees the memory of all queues, because this coordinator has ended. */
     public void close() {
         queues.values().forEach(TaskQueue::close);

@@ -9,6 +9,7 @@ import java.util.Optional;
  * @param keyHash hash of the record's key, or 0 if it waits for no other record
  * @param losses number of workers that disappeared while they held it, or failed it as they stopped
  *     (Q6)
+ * @param pauseMs length of the pause that ends at {@code dueMs}, or 0 if the record names that time
  * @param holder worker of the latest grant, if there was one
  */
 public record StoredTask(
@@ -19,6 +20,7 @@ public record StoredTask(
         int attempts,
         int losses,
         long dueMs,
+        long pauseMs,
         Optional<Holder> holder,
         Grant grant) {
     /** State of an open task. */

@@ -34,6 +34,9 @@ final class Supply {
     /** Time before which no read begins after a failure, by the coordinator's own clock. */
     long pausedUntilMs = Long.MIN_VALUE;
 
+    /** Pause after the next failure. The first has none, because most come from a new leader. */
+    long nextPauseMs;
+
     /** Append time of the record at the cursor, if that was dropped while it was delayed. */
     OptionalLong delayedAppendMs = OptionalLong.empty();
 

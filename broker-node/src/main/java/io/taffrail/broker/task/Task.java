@@ -25,6 +25,7 @@ final class Task {
     int attempts;
     int losses;
     long dueMs;
+    long pauseMs;
     Optional<Holder> holder;
     Grant grant;
 
@@ -74,6 +75,7 @@ final class Task {
         this.attempts = stored.attempts();
         this.losses = stored.losses();
         this.dueMs = stored.dueMs();
+        this.pauseMs = stored.pauseMs();
         this.holder = stored.holder();
         this.grant = stored.grant();
         this.firstGrant = grant;
@@ -82,7 +84,16 @@ final class Task {
 
     StoredTask stored() {
         return new StoredTask(
-                offset, leaderEpoch, keyHash, state, attempts, losses, dueMs, holder, grant);
+                offset,
+                leaderEpoch,
+                keyHash,
+                state,
+                attempts,
+                losses,
+                dueMs,
+                dueMs == 0 ? 0 : pauseMs,
+                holder,
+                grant);
     }
 
     TaskId id() {

@@ -76,6 +76,10 @@ final class TaskLists {
         return from.isEmpty() ? null : from.iterator().next();
     }
 
+    List<Task> sleeping() {
+        return List.copyOf(sleeping);
+    }
+
     List<Task> withheld() {
         return List.copyOf(withheld);
     }

@@ -38,6 +38,7 @@ public final class TaskQueue {
     private final Workers workers;
     private final TaskTable table;
     private final Feeding feeding;
+    private final InheritedReservations inherited;
     private final Dealing dealing;
     private final Settlements settlements;
     private final List<Lane> removed = new ArrayList<>();
@@ -68,7 +69,8 @@ public final class TaskQueue {
         this.workers = new Workers(memory);
         this.table = new TaskTable(entry, memory, workers, now.wallMs());
         this.feeding = new Feeding(table, workers, memory.records());
-        this.dealing = new Dealing(table, workers, feeding, grants, memory.records());
+        this.inherited = new InheritedReservations(table, workers, feeding, now.ms());
+        this.dealing = new Dealing(table, workers, feeding, grants, inherited, memory.records());
         this.settlements = new Settlements(table, workers, grants);
     }
 
@@ -94,6 +96,7 @@ public final class TaskQueue {
                     }
                 });
         steps.values().forEach(Runnable::run);
+        inherited.restore(lane, now.ms());
     }
 
     void start(PartitionId partition, LogPosition position, OptionalLong limit) {
@@ -110,7 +113,12 @@ public final class TaskQueue {
 
     /** Lets a poll wait for {@link #deal}. Returns why it must not. */
     public Optional<LogFailure> poll(Poll poll, Moment now) {
-        return grants.refusalOf(poll.received()).or(() -> workers.attend(poll, now.ms()));
+        Optional<LogFailure> refusal =
+                grants.refusalOf(poll.received()).or(() -> workers.attend(poll, now.ms()));
+        if (refusal.isEmpty()) {
+            inherited.onPoll(poll, now.ms());
+        }
+        return refusal;
     }
 
     /**
@@ -126,6 +134,7 @@ public final class TaskQueue {
     public Optional<LogFailure> settle(
             TaskId id, Outcome outcome, Optional<String> principal, Moment now) {
         table.at(now.wallMs());
+        inherited.onOutcome(id, principal, now.ms());
         return settlements.settle(id, outcome, principal);
     }
 
@@ -142,7 +151,8 @@ public final class TaskQueue {
     }
 
     /** Gives a worker no more tasks, and releases those after {@code received}. */
-    public void stop(Holder holder, Grant received) {
+    public void stop(Holder holder, Grant received, Moment now) {
+        inherited.onStop(holder, received, now.ms());
         settlements.stop(holder, received);
     }
 
@@ -282,6 +292,7 @@ public final class TaskQueue {
         Optional.ofNullable(table.lanes().get(partition))
                 .ifPresent(
                         lane -> {
+                            inherited.beforeReset(lane);
                             table.drop(lane.open.values());
                             lane.rewind(grants.next(), position);
                             table.markChanged(lane);
@@ -424,7 +435,9 @@ public final class TaskQueue {
         }
         removed.forEach(lane -> lane.takeDeletion(name, records));
         removed.clear();
-        table.takeChanged().forEach(lane -> lane.takeRecords(name, records));
+        List<Lane> changed = table.takeChanged();
+        changed.forEach(lane -> lane.takeCancellation(name, records));
+        changed.forEach(lane -> lane.takeRecords(name, records));
     }
 
     /**

@@ -4,6 +4,7 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.broker.task.StoredTask.State;
+import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -61,8 +62,21 @@ final class TaskTable {
 
     /** Moves to a time of the wall clock, and wakes the tasks that are due then (Q9). */
     void at(long nowWallMs) {
+        boolean wasSetBack = nowWallMs < wallMs;
         wallMs = nowWallMs;
+        if (wasSetBack) {
+            lists.sleeping().forEach(this::limitPause);
+        }
         lists.wake(wallMs);
+    }
+
+    /** Keeps a clock that is behind the one that began a pause from making it longer (Q9). */
+    private void limitPause(Task task) {
+        if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
+            TaskLists.remove(task);
+            task.dueMs = wallMs + task.pauseMs;
+            list(task);
+        }
     }
 
     long wallMs() {
@@ -86,6 +100,19 @@ final class TaskTable {
         lanes.remove(lane.partition);
         changed.remove(lane);
         memory.tasks().add(-Lane.BYTES);
+    }
+
+    /** Returns false for a lane that was removed. */
+    boolean has(Lane lane) {
+        return lanes.get(lane.partition) == lane;
+    }
+
+    /** Sets or ends the reservation of a lane. */
+    void reserve(Lane lane, Optional<Reservation> reservation) {
+        if (has(lane) && !lane.reservation().equals(reservation)) {
+            lane.reserve(reservation);
+            markChanged(lane);
+        }
     }
 
     void markChanged(Lane lane) {
@@ -112,7 +139,7 @@ final class TaskTable {
     // The beginning and the end of a task
 
     /** Opens the task for the record at a lane's cursor, and moves the cursor past it (Q1). */
-    void open(Lane lane, TaskRecord record) {
+    Task open(Lane lane, TaskRecord record) {
         long keyHash = settings.ordered() ? record.keyHash() : 0;
         State state = record.defect().isPresent() ? State.DYING : State.WAITING;
         long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
@@ -127,6 +154,7 @@ final class TaskTable {
                                 0,
                                 0,
                                 dueMs,
+                                0,
                                 Optional.empty(),
                                 Grant.NONE));
         record.defect().ifPresent(why -> explain(task, why));
@@ -145,6 +173,33 @@ final class TaskTable {
             keep(task, record);
         }
         list(task);
+        return task;
+    }
+
+    /** Does the same for a reserved record that has not been read (Q17). */
+    Task openUnread(Lane lane) {
+        LogPosition cursor = lane.cursor().position();
+        int leaderEpoch = cursor.leaderEpoch().orElseThrow();
+        Task task =
+                new Task(
+                        lane,
+                        new StoredTask(
+                                cursor.offset(),
+                                leaderEpoch,
+                                0,
+                                State.WAITING,
+                                0,
+                                0,
+                                0,
+                                0,
+                                Optional.empty(),
+                                Grant.NONE));
+        lane.pages.add(task);
+        lane.advance(new LogPosition(cursor.offset() + 1, cursor.leaderEpoch()));
+        markChanged(lane);
+        link(task);
+        list(task);
+        return task;
     }
 
     /** Takes a task from the log. Those of a lane must come in the order of their offsets. */
@@ -157,12 +212,17 @@ final class TaskTable {
         if (task.state == State.LAPSED && task.attempts > task.losses) {
             // An attempt may still run. Its worker needs time to connect and to say so (Q14).
             task.dueMs = Math.max(task.dueMs, wallMs + Workers.SESSION_MS);
+            task.pauseMs =
+                    task.pauseMs == 0
+                            ? task.dueMs - wallMs
+                            : Math.max(task.pauseMs, Workers.SESSION_MS);
         }
         link(task);
         if (task.state == State.HELD) {
             attach(task, workers.missing(task.holder.orElseThrow(), nowMs), nowMs);
         }
         list(task);
+        limitPause(task);
         if (task.state == State.HELD && task.before != null) {
             release(task); // the log has only a part of the write, so the task was never sent (Q7)
         }
@@ -259,6 +319,7 @@ final class TaskTable {
         task.attempts++;
         task.dueMs = 0;
         task.holder = worker.holder;
+        task.lane.onHeld(grant);
         renew(task, grant);
         attach(task, worker, nowMs);
         store(task);
@@ -355,16 +416,16 @@ final class TaskTable {
     private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
         if (settings.allowsMoreThan(task.attempts)) {
             task.state = state;
-            task.dueMs = dueMs(task, delayMs);
+            pause(task, delayMs);
             store(task);
         } else {
             die(task, error);
         }
     }
 
-    private long dueMs(Task task, OptionalLong delayMs) {
-        long pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
-        return pauseMs == 0 ? 0 : wallMs + pauseMs;
+    private void pause(Task task, OptionalLong delayMs) {
+        task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
+        task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
     }
 
     /** Ends an attempt that does not count. */
@@ -376,7 +437,7 @@ final class TaskTable {
     void postpone(Task task, OptionalLong delayMs) {
         detach(task);
         task.state = State.WAITING;
-        task.dueMs = dueMs(task, delayMs);
+        pause(task, delayMs);
         task.attempts--;
         store(task);
     }
@@ -432,7 +493,7 @@ final class TaskTable {
 
     void buryAgain(Task task, long pauseMs) {
         detach(task);
-        task.dueMs = wallMs + pauseMs;
+        pause(task, OptionalLong.of(pauseMs));
         list(task);
     }
 

@@ -43,6 +43,12 @@ final class Worker {
     /** Last grant that it had received when it named its running tasks. */
     Grant reported = Grant.NONE;
 
+    /** Its last grant, if only one stream can have received that, else none (Q17). */
+    Grant soleGrant = Grant.NONE;
+
+    /** Limit of the poll that got that grant. */
+    int maxBytes;
+
     int suspects;
     boolean stopped;
 

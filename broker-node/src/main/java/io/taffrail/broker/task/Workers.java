@@ -181,6 +181,7 @@ final class Workers {
     private Seat seat(Worker worker, long stream) {
         if (!worker.seats.containsKey(stream)) {
             removeSeats(worker, other -> other.hasLeft);
+            worker.soleGrant = Grant.NONE;
             Seat seat = new Seat(worker);
             seat.unannounced.addAll(worker.lost.values());
             worker.seats.put(stream, seat);
@@ -268,7 +269,7 @@ final class Workers {
         }
     }
 
-    private void addLost(Worker worker, TaskId id) {
+    void addLost(Worker worker, TaskId id) {
         if (claimed.contains(id.grant())) { // a false claim gives way to the real loss
             forgetLost(losers.get(id.grant()), id.grant());
         }

@@ -148,6 +148,7 @@ class GroupServiceTest {
                         led,
                         new Forwarding(peers, cluster, thread, thread, Clock.SYSTEM),
                         logs::listOffsets,
+                        request -> new CompletableFuture<>(),
                         thread,
                         thread,
                         Runnable::run,

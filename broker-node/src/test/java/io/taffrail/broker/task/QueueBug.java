@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Bugs that a {@link QueueHistory} can plant, by changing what the decisions read or write. */
 enum QueueBug {
@@ -40,7 +41,11 @@ enum QueueBug {
     /** Q12: a failed read counts as the deletion of its record. */
     OUTAGE_AS_EXPIRY,
     /** Q13: a page counts in every generation of its cursor. */
-    OLD_PAGES_COUNT;
+    OLD_PAGES_COUNT,
+    /** Q17: the log does not have the reservations. */
+    RESERVATION_NOT_STORED,
+    /** Q17: a reserved record is sent although its reservation is only written. */
+    RESERVATION_USED_BEFORE_ITS_COMMIT;
 
     /** Changes the state of a queue before it deals out tasks. */
     void corrupt(TaskQueue queue) {
@@ -75,6 +80,9 @@ enum QueueBug {
 
     /** Returns what a new coordinator reads from a log. */
     List<QueueRecord> read(List<QueueRecord> log) {
+        if (this == RESERVATION_NOT_STORED) {
+            return log.stream().map(QueueBug::withoutReservation).toList();
+        }
         if (this != OLD_PAGES_COUNT) {
             return log;
         }
@@ -91,6 +99,15 @@ enum QueueBug {
                                         ? in(generations.get(page.partition()), page)
                                         : record)
                 .toList();
+    }
+
+    private static QueueRecord withoutReservation(QueueRecord record) {
+        return record instanceof QueueRecord.OfCursor cursor
+                ? new QueueRecord.OfCursor(
+                        cursor.queue(),
+                        cursor.partition(),
+                        cursor.value().map(value -> value.with(Optional.empty())))
+                : record;
     }
 
     private static QueueRecord in(Grant generation, QueueRecord.OfPage record) {
@@ -137,6 +154,7 @@ enum QueueBug {
                 task.attempts(),
                 task.losses(),
                 this == DUE_TIME_NOT_STORED ? 0 : task.dueMs(),
+                task.pauseMs(),
                 task.holder(),
                 task.grant());
     }

@@ -79,6 +79,8 @@ final class QueueDriver {
     Queues queues;
     boolean isDeadTopicDown;
     boolean areLeadersDown;
+    boolean reportsCommits;
+    long clockBehindMs;
     private final List<Read> reads = new ArrayList<>();
     private final Map<Read, Long> waitEnds = new HashMap<>();
     private long ms;
@@ -111,7 +113,7 @@ final class QueueDriver {
     }
 
     Moment now() {
-        return new Moment(ms, 1_000_000 + ms, OptionalLong.empty());
+        return new Moment(ms, 1_000_000 + ms - clockBehindMs, OptionalLong.empty());
     }
 
     /** Appends a record for each key. */
@@ -153,14 +155,19 @@ final class QueueDriver {
 
     /** Replaces the coordinator by one that has read the log. */
     void failOver() {
+        replaceCoordinator();
+        clients.forEach(Client::poll);
+        run();
+    }
+
+    /** Does the same, before any worker has noticed it. */
+    void replaceCoordinator() {
         QueueTable table = new QueueTable();
         log.forEach(table::apply);
         queues.close();
         reads.clear();
         waitEnds.clear();
         queues = Queues.begin(table, new Grant(++epoch, 0), memory, now());
-        clients.forEach(Client::poll);
-        run();
     }
 
     /** Carries out decisions until nothing changes. */
@@ -175,6 +182,9 @@ final class QueueDriver {
         List<DeadLetter> dying = queue().takeDeadLetters();
         reads.addAll(queue().takeReads(now()));
         log.addAll(queues.takeRecords());
+        if (reportsCommits) {
+            queues.onCommitted(queues.lastGrant());
+        }
         deliveries.forEach(this::receive);
         dying.forEach(this::bury);
         boolean hasRead = reads.removeIf(this::answer);

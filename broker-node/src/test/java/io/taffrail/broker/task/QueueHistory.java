@@ -58,6 +58,7 @@ final class QueueHistory {
     private final Random random;
     private final QueueBug bug;
     private final boolean isRough;
+    private final boolean isSparse; // so that workers wait for records
     private final QueueLedger ledger;
     private final QueueMemory memory;
     private final List<FakePartition> partitions =
@@ -83,6 +84,7 @@ final class QueueHistory {
         this.isRough = seed % 2 == 0;
         boolean isOrdered = seed / 2 % 2 == 0;
         this.stepsOfACoordinator = seed / 4 % 2 == 0 ? 25 : 200;
+        this.isSparse = seed / 8 % 2 == 1;
         this.ledger = new QueueLedger(isOrdered);
         ledger.onRedrive(deadTopic.id, 0);
         this.memory = new QueueMemory(random.nextBoolean() ? 512 << 10 : 64 << 20);
@@ -111,7 +113,9 @@ final class QueueHistory {
     /** Runs the history, and fails if an invariant does not hold. */
     void run() {
         for (int step = 0; step < STEPS; step++) {
-            append();
+            if (!isSparse || happens(4)) {
+                append();
+            }
             disturb();
             step();
         }
@@ -304,8 +308,16 @@ final class QueueHistory {
         deliveries.forEach(this::onDealt);
         outbox.addAll(answers.stream().map(send -> new Waiting(log.size(), send)).toList());
         answers.clear();
-        deliveries.forEach(
-                delivery -> outbox.add(new Waiting(log.size(), () -> receive(delivery))));
+        for (Delivery delivery : deliveries) {
+            if (delivery.isReserved()) {
+                assertThat(log.subList(0, committed))
+                        .describedAs("Q17: the reservation is committed")
+                        .anyMatch(record -> reserves(record, delivery.tasks().get(0).id()));
+                receive(delivery);
+            } else {
+                outbox.add(new Waiting(log.size(), () -> receive(delivery)));
+            }
+        }
         letters.forEach(letter -> outbox.add(new Waiting(log.size(), () -> bury(letter))));
         committed = happens(2) ? committed : log.size();
         while (!outbox.isEmpty()
@@ -315,10 +327,24 @@ final class QueueHistory {
         }
     }
 
+    private static boolean reserves(QueueRecord record, TaskId id) {
+        return record instanceof QueueRecord.OfCursor cursor
+                && cursor.value()
+                        .flatMap(QueueRecord.Cursor::reservation)
+                        .map(Reservation::grant)
+                        .equals(Optional.of(id.grant()));
+    }
+
     private void write() {
         List<QueueRecord> records = bug.written(queues.takeRecords());
         log.addAll(records);
         ledger.onWritten(records);
+        Grant last = queues.lastGrant();
+        if (bug == QueueBug.RESERVATION_USED_BEFORE_ITS_COMMIT) {
+            queues.onCommitted(last);
+        } else {
+            outbox.add(new Waiting(log.size(), () -> queues.onCommitted(last)));
+        }
     }
 
     private void onDealt(Delivery delivery) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class QueueHistoryTest {
-    private static final int SEEDS = 40;
+    private static final int SEEDS = 48;
 
     @Test
     void theInvariantsHold() {

@@ -207,7 +207,7 @@ class SharedWorkersTest {
         for (int i = 0; i < 2; i++) {
             Client worker = mail.join(3);
             assertThat(worker.tasks).hasSize(3);
-            mail.queue().stop(worker.holder, worker.received);
+            mail.queue().stop(worker.holder, worker.received, mail.now());
             while (!worker.tasks.isEmpty()) {
                 worker.settle(new Outcome.Retry("an output has failed", OptionalLong.of(0)));
             }
@@ -255,7 +255,7 @@ class SharedWorkersTest {
         Client stopped = mail.join(8);
         mail.append(0);
         mail.pass(QueueDriver.TIMEOUT_MS);
-        mail.queue().stop(stopped.holder, stopped.received);
+        mail.queue().stop(stopped.holder, stopped.received, mail.now());
         Client successor = mail.join(3);
         mail.pass(4 * ATTEMPT_MS);
         assertThat(successor.tasks).hasSize(1);

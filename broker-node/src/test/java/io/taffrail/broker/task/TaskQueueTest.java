@@ -20,6 +20,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Short histories of one queue, for the rules Q1 to Q13. */
 class TaskQueueTest {
@@ -172,7 +174,7 @@ class TaskQueueTest {
     void aStoppedWorkerReturnsLaterTasksWithTheirAttempts() {
         Client leaving = mail.join(3);
         mail.append(0, 0, 0);
-        mail.queue().stop(leaving.holder, leaving.tasks.get(0).id().grant());
+        mail.queue().stop(leaving.holder, leaving.tasks.get(0).id().grant(), mail.now());
         Client next = mail.join(3);
 
         assertThat(next.offsets()).containsExactly(1L, 2L);
@@ -514,5 +516,24 @@ class TaskQueueTest {
 
         assertThat(figures().partitions()).hasSize(4);
         assertThat(figures().obstacle()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aClockThatIsBehindDoesNotLengthenAPause(boolean failsOver) {
+        QueueDriver mail = new QueueDriver(QueueDriver.settings(false, 3, 0, 100), 64 << 20);
+        Client worker = mail.join(1);
+        mail.append(0);
+        assertThat(worker.settle(new Outcome.Retry("busy", OptionalLong.of(2_000)))).isEmpty();
+
+        mail.clockBehindMs = 600_000;
+        if (failsOver) {
+            mail.failOver();
+        }
+
+        mail.pass(1_900);
+        assertThat(worker.tasks).isEmpty();
+        mail.pass(200);
+        assertThat(worker.tasks).hasSize(1);
     }
 }

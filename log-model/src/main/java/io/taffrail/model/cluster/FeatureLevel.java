@@ -128,6 +128,15 @@ public final class FeatureLevel {
     /** Level at which a queue stores the number of its deleted dead letters (Q12). */
     public static final int EXPIRED_LETTERS = 5;
 
+    /** Level at which a queue reserves its next records for workers (Q17). */
+    public static final int RESERVED_TASKS = 5;
+
+    /** Level at which a queue stores the length of each pause, beside its end (Q9). */
+    public static final int TASK_PAUSES = 5;
+
+    /** Level at which brokers keep their calls for queues open for further requests. */
+    public static final int CALLS_IN_TURN = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

@@ -8,6 +8,8 @@ import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.coordinator.GroupCoordinators;
 import io.taffrail.broker.coordinator.GroupMemory;
@@ -15,12 +17,14 @@ import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.stream.AnswersInTurn;
 import io.taffrail.broker.stream.ServerStream;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Function;
 
 /** CoordinatorService: requests that other brokers forward to the coordinators on this one. */
 final class CoordinatorMethods {
@@ -28,6 +32,7 @@ final class CoordinatorMethods {
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
     private final GroupMemory memory;
+    private final Function<ReadRequest, CompletableFuture<ReadResponse>> reads;
     private final Executor fallback;
     private final ScheduledExecutorService timer;
 
@@ -41,12 +46,14 @@ final class CoordinatorMethods {
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
             GroupMemory memory,
+            Function<ReadRequest, CompletableFuture<ReadResponse>> reads,
             Executor fallback,
             ScheduledExecutorService timer) {
         this.partitions = partitions;
         this.coordinators = coordinators;
         this.answers = answers;
         this.memory = memory;
+        this.reads = reads;
         this.fallback = fallback;
         this.timer = timer;
     }
@@ -56,6 +63,16 @@ final class CoordinatorMethods {
                 CoordinatorServiceGrpc.getServiceDescriptor(),
                 List.of(
                         attend(),
+                        AnswersInTurn.of(
+                                CoordinatorServiceGrpc.getAskInTurnMethod(),
+                                this::ask,
+                                fallback,
+                                timer),
+                        AnswersInTurn.of(
+                                CoordinatorServiceGrpc.getReadInTurnMethod(),
+                                reads,
+                                fallback,
+                                timer),
                         MethodDefinitions.unary(
                                 CoordinatorServiceGrpc.getAskCoordinatorMethod(), this::ask)));
     }

@@ -6,6 +6,8 @@ import io.grpc.ServerServiceDefinition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
+import io.taffrail.api.v1.ReadRequest;
+import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.connection.MethodDefinitions;
 import io.taffrail.broker.coordinator.CoordinatorEnvironment;
 import io.taffrail.broker.coordinator.CoordinatorTime;
@@ -58,6 +60,7 @@ public final class GroupService {
      * @param readers threads that may wait for the disk
      * @param timer short tasks that do not block
      * @param listOffsets finds offsets in partitions, also in those that other brokers lead
+     * @param read reads records for the coordinator of a queue on another broker
      * @param newId returns random ids
      * @param rules rules that the coordinators apply
      * @param queues returns the reader of the queues in one log
@@ -69,6 +72,7 @@ public final class GroupService {
             Partitions partitions,
             Forwarding forwarding,
             Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> listOffsets,
+            Function<ReadRequest, CompletableFuture<ReadResponse>> read,
             ScheduledExecutorService thread,
             Executor workers,
             Executor readers,
@@ -141,6 +145,7 @@ public final class GroupService {
                         coordinators,
                         answers,
                         memory,
+                        environment.read(),
                         environment.workers(),
                         environment.timer());
     }
