@@ -21,9 +21,21 @@ final class JournalFile implements Closeable {
 
     private static final int BUFFER_BYTES = 256 << 10;
 
+    /**
+     * Zeros that follow a small round into a part of the file that was never written. The fsync of
+     * new blocks also writes the file system's metadata, which the next rounds then need not.
+     */
+    private static final int AHEAD_BYTES = 128 << 10;
+
+    private static final int SMALL_ROUND_BYTES = AHEAD_BYTES / 4;
+    private static final byte[] ZEROS = new byte[AHEAD_BYTES];
+
     private final LogFile file;
     private final ByteBuffer buffer =
             ByteBuffer.allocateDirect(BUFFER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
+
+    private long grownBytes; // size after the last growth; 0 if it has shrunk since
+    private long writtenBytes; // end of the furthest round, with its zeros
 
     // State of the round that is being written
     private JournalStart ring;
@@ -50,6 +62,8 @@ final class JournalFile implements Closeable {
     }
 
     private void writeEmptyPage() throws IOException {
+        grownBytes = 0;
+        writtenBytes = 0;
         begin(new JournalStart(0, Block.PER_PAGE, 0), 0);
         seal();
         finish();
@@ -68,6 +82,7 @@ final class JournalFile implements Closeable {
                     bytes - Block.PAGE_BYTES,
                     buffer.slice(0, Block.PAGE_BYTES).put(0, new byte[Block.PAGE_BYTES]));
         }
+        grownBytes = bytes;
     }
 
     /**
@@ -123,9 +138,18 @@ final class JournalFile implements Closeable {
 
     private void drain() throws IOException {
         if (at > 0) {
-            file.write(ring.positionOf(number - at / Block.BYTES), buffer.slice(0, at));
+            long position = ring.positionOf(number - at / Block.BYTES);
+            int zeros = zerosAfter(position + at);
+            file.write(position, buffer.put(at, ZEROS, 0, zeros).slice(0, at + zeros));
+            writtenBytes = Math.max(writtenBytes, position + at + zeros);
             at = 0;
         }
+    }
+
+    private int zerosAfter(long endPosition) {
+        return endPosition > writtenBytes && at <= SMALL_ROUND_BYTES
+                ? (int) Math.max(0, Math.min(AHEAD_BYTES, grownBytes - endPosition))
+                : 0;
     }
 
     @Override
