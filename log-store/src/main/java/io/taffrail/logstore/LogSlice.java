@@ -191,6 +191,18 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
         return nowNanos - lastUsedNanos;
     }
 
+    /**
+     * Closes the slice if others keep its file open, so that no disk is needed. Returns whether it
+     * is closed.
+     */
+    public synchronized boolean tryClose() {
+        if (segment != null && !released && segment.releaseUnlessLast()) {
+            released = true;
+            owner.remove(this);
+        }
+        return segment == null || released;
+    }
+
     @Override
     public synchronized void close() {
         if (segment != null && !released) {

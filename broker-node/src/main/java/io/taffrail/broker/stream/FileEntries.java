@@ -31,6 +31,7 @@ final class FileEntries extends UnpooledHeapByteBuf {
     private ByteBuf loaded; // null while the bytes are only in the file
     private final List<Runnable> onRelease = new ArrayList<>();
     private boolean released;
+    private boolean isLoading; // then the slice may be locked by a read that hangs
 
     /**
      * Takes ownership of a slice, of which it stands for the first {@code bytes}.
@@ -92,6 +93,12 @@ final class FileEntries extends UnpooledHeapByteBuf {
      * pages could leave the cache, and it must not keep a deleted segment on the disk. Blocks.
      */
     void load() {
+        synchronized (this) {
+            if (released) {
+                return;
+            }
+            isLoading = true;
+        }
         ByteBuf copy = Unpooled.EMPTY_BUFFER;
         try {
             copy = alloc().directBuffer(bytes, bytes);
@@ -114,7 +121,9 @@ final class FileEntries extends UnpooledHeapByteBuf {
 
     @Override
     protected void deallocate() {
+        boolean mayCloseHere;
         synchronized (this) {
+            mayCloseHere = !isLoading;
             released = true;
             if (loaded != null) {
                 loaded.release();
@@ -122,6 +131,9 @@ final class FileEntries extends UnpooledHeapByteBuf {
             }
         }
         onRelease.forEach(Runnable::run);
+        if (mayCloseHere && slice.tryClose()) {
+            return;
+        }
         try {
             readers.execute(slice::close); // the last close of a deleted file frees its blocks
         } catch (RejectedExecutionException e) {

@@ -118,16 +118,20 @@ public final class Segment {
     /** Returns the file open for writing. Opens it again if {@link #rest} has released it. */
     private LogFile fileForAppends(OpenMode mode) throws IOException {
         synchronized (handle) {
-            if (!heldForAppends) {
-                LogFile opened = context.files().open(path, mode);
-                if (file != null) {
-                    superseded.add(file);
-                }
-                file = opened;
-                users++;
-                heldForAppends = true;
+            if (heldForAppends) {
+                return file;
             }
-            return file;
+        }
+        // Without the lock, which an event loop takes to send a slice.
+        LogFile opened = context.files().open(path, mode);
+        synchronized (handle) {
+            if (file != null) {
+                superseded.add(file);
+            }
+            file = opened;
+            users++;
+            heldForAppends = true;
+            return opened;
         }
     }
 
@@ -415,6 +419,19 @@ public final class Segment {
         }
     }
 
+    /**
+     * Does the same as {@link #release} unless that would close the file. Returns whether it did.
+     */
+    public boolean releaseUnlessLast() {
+        synchronized (handle) {
+            if (users <= 1) {
+                return false;
+            }
+            users--;
+            return true;
+        }
+    }
+
     /** Releases the file after {@link #acquire}. */
     public void release() {
         List<LogFile> unused = List.of();
@@ -532,7 +549,10 @@ public final class Segment {
         long runEnd = run.position() + run.bytes();
         long nextOffset = run.nextOffset();
         // Stop at damage. The read that starts there reports it.
-        while (!scanner.atEnd() && scanner.next() == EntryCheck.VALID) {
+        while (nextOffset < endOffset
+                && runEnd < lastPosition
+                && !scanner.atEnd()
+                && scanner.next() == EntryCheck.VALID) {
             long entryEnd = RecordBatchLayout.endOffset(scanner.buffer(), scanner.at());
             if (scanner.nextPosition() > lastPosition || entryEnd > endOffset) {
                 break;
