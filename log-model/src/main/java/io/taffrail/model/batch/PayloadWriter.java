@@ -70,8 +70,34 @@ final class PayloadWriter {
             long timestampDeltaMs,
             int explicitOffsetDelta) {
         List<EncodedHeader> encoded = EncodedHeader.encode(headers);
-        long zigzag = (timestampDeltaMs << 1) ^ (timestampDeltaMs >> 63);
-        long length = fieldBytes(key) + fieldBytes(value);
+        long zigzag = zigzag(timestampDeltaMs);
+        startRecord(
+                fieldBytes(key)
+                        + fieldBytes(value)
+                        + restBytes(encoded, zigzag, explicitOffsetDelta));
+        writeField(RecordFields.KEY_TAG, key);
+        writeField(RecordFields.VALUE_TAG, value);
+        writeRest(encoded, zigzag, explicitOffsetDelta);
+    }
+
+    /** Does the same for the next offset, without the two views that a producer would allocate. */
+    void writeRecord(byte[] key, byte[] value, List<RecordHeader> headers, long timestampDeltaMs) {
+        List<EncodedHeader> encoded = EncodedHeader.encode(headers);
+        long zigzag = zigzag(timestampDeltaMs);
+        startRecord(fieldBytes(key) + fieldBytes(value) + restBytes(encoded, zigzag, FOLLOWS));
+        writeField(RecordFields.KEY_TAG, key);
+        writeField(RecordFields.VALUE_TAG, value);
+        writeRest(encoded, zigzag, FOLLOWS);
+    }
+
+    private static long zigzag(long value) {
+        return (value << 1) ^ (value >> 63);
+    }
+
+    /** Returns the size of the fields after key and value. */
+    private static long restBytes(
+            List<EncodedHeader> encoded, long zigzag, int explicitOffsetDelta) {
+        long length = 0;
         for (EncodedHeader header : encoded) {
             length += 1 + varintBytes(header.bytes()) + header.bytes();
         }
@@ -81,9 +107,10 @@ final class PayloadWriter {
         if (explicitOffsetDelta != FOLLOWS) {
             length += 1 + varintBytes(explicitOffsetDelta);
         }
-        startRecord(length);
-        writeField(RecordFields.KEY_TAG, key);
-        writeField(RecordFields.VALUE_TAG, value);
+        return length;
+    }
+
+    private void writeRest(List<EncodedHeader> encoded, long zigzag, int explicitOffsetDelta) {
         for (EncodedHeader header : encoded) {
             writeHeader(header);
         }
@@ -141,6 +168,15 @@ final class PayloadWriter {
         size += length;
     }
 
+    private void writeField(byte tag, byte[] field) {
+        if (field != null) {
+            bytes[size++] = tag;
+            writeVarint(field.length);
+            System.arraycopy(field, 0, bytes, size, field.length);
+            size += field.length;
+        }
+    }
+
     private void writeOffsetDelta(int explicitOffsetDelta) {
         if (explicitOffsetDelta != FOLLOWS) {
             bytes[size++] = RecordFields.OFFSET_DELTA_TAG;
@@ -179,6 +215,10 @@ final class PayloadWriter {
 
     private static long fieldBytes(ByteBuffer field) {
         return field == null ? 0 : 1L + varintBytes(field.remaining()) + field.remaining();
+    }
+
+    private static long fieldBytes(byte[] field) {
+        return field == null ? 0 : 1L + varintBytes(field.length) + field.length;
     }
 
     private static int varintBytes(long value) {

@@ -72,7 +72,9 @@ public final class RecordBatchBuilder {
     @CanIgnoreReturnValue
     public RecordBatchBuilder append(
             long timestampMs, byte[] key, byte[] value, List<RecordHeader> headers) {
-        return append(timestampMs, wrap(key), wrap(value), headers);
+        payload.writeRecord(key, value, headers, deltaOf(timestampMs));
+        count(lastOffsetDelta + 1, timestampMs);
+        return this;
     }
 
     /**
@@ -126,15 +128,23 @@ public final class RecordBatchBuilder {
             ByteBuffer key,
             ByteBuffer value,
             List<RecordHeader> headers) {
+        payload.writeRecord(key, value, headers, deltaOf(timestampMs), explicitOffsetDelta);
+        count(offsetDelta, timestampMs);
+    }
+
+    private long deltaOf(long timestampMs) {
         long base = recordCount == 0 ? timestampMs : baseTimestampMs;
         long delta = timestampMs - base;
         if (((timestampMs ^ base) & (timestampMs ^ delta)) < 0) {
             throw new IllegalArgumentException(
                     "timestamp " + timestampMs + " is too far from the first one, " + base);
         }
-        payload.writeRecord(key, value, headers, delta, explicitOffsetDelta);
+        return delta;
+    }
+
+    private void count(int offsetDelta, long timestampMs) {
         maxTimestampMs = recordCount == 0 ? timestampMs : Math.max(maxTimestampMs, timestampMs);
-        baseTimestampMs = base;
+        baseTimestampMs = recordCount == 0 ? timestampMs : baseTimestampMs;
         lastOffsetDelta = offsetDelta;
         recordCount++;
     }
