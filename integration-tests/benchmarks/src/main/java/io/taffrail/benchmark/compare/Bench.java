@@ -249,9 +249,11 @@ final class Bench implements AutoCloseable {
 
     /** Returns the bytes that brokers have forwarded for clients, or empty if they count none. */
     OptionalDouble forwardedBytes() throws IOException {
-        if (product == Product.KAFKA) {
-            return OptionalDouble.empty();
-        }
+        return product == Product.KAFKA ? OptionalDouble.empty() : sumOf(FORWARDED);
+    }
+
+    /** Returns the sum of the matching metrics of all nodes, or empty if there is none. */
+    OptionalDouble sumOf(Pattern metrics) throws IOException {
         List<String> lines = new ArrayList<>();
         for (NodeAddresses node : addresses) {
             try (InputStream page =
@@ -260,7 +262,7 @@ final class Bench implements AutoCloseable {
             }
         }
         return lines.stream()
-                .filter(FORWARDED.asPredicate())
+                .filter(metrics.asPredicate())
                 .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' '))))
                 .reduce(Double::sum);
     }

@@ -15,7 +15,6 @@ import java.util.function.IntFunction;
 /** Measurements that the queues of all products undergo. */
 final class QueueLoads {
     private static final int BACKLOG = 300_000;
-    private static final int PER_SECOND = 200;
 
     /** Speed of workers, and the time that the nodes spent on it. */
     record Rate(double tasksPerSecond, double cpuSecondsPerMillion) {}
@@ -52,25 +51,22 @@ final class QueueLoads {
         return product.servers().stream().mapToDouble(Jvm::cpuSeconds).sum();
     }
 
-    /**
-     * Returns the p99 from the send to the handler in ms, for 2,000 tasks at 200 per second and 4
-     * workers.
-     */
-    static double latencyMs(QueueProduct.Queue queue) throws Exception {
+    /** Returns the times from the send to the handler in ms, for 10 s of tasks and 4 workers. */
+    static Map<Figure, Double> latencyMs(QueueProduct.Queue queue, int perSecond) throws Exception {
         Latencies latencies = new Latencies();
         Map<Figure, Double> figures = new EnumMap<>(Figure.class);
         QueueWorkers workers =
                 QueueWorkers.start(
                         queue, 4, 500, value -> latencies.ended(ByteBuffer.wrap(value).getLong()));
-        int warmUp = 6 * PER_SECOND; // a share group gives out partitions at heartbeats, every 5 s
-        int measured = 10 * PER_SECOND;
-        sendPaced(queue, warmUp);
+        int warmUp = 6 * perSecond; // a share group gives out partitions at heartbeats, every 5 s
+        int measured = 10 * perSecond;
+        sendPaced(queue, warmUp, perSecond);
         workers.await(warmUp);
         latencies.takeEndToEnd(figures);
-        sendPaced(queue, measured);
+        sendPaced(queue, measured, perSecond);
         workers.finish(warmUp + measured);
         latencies.takeEndToEnd(figures);
-        return figures.get(Figure.END_TO_END_P99);
+        return figures;
     }
 
     /** Runs 10,000 tasks, each after the one before is stored. */
@@ -83,13 +79,14 @@ final class QueueLoads {
         workers.finish(count);
     }
 
-    private static void sendPaced(QueueProduct.Queue queue, int count) throws InterruptedException {
+    private static void sendPaced(QueueProduct.Queue queue, int count, int perSecond)
+            throws InterruptedException {
         long startNanos = System.nanoTime();
         send(
                 queue,
                 count,
                 number -> {
-                    long dueNanos = startNanos + TimeUnit.SECONDS.toNanos(number) / PER_SECOND;
+                    long dueNanos = startNanos + TimeUnit.SECONDS.toNanos(number) / perSecond;
                     while (System.nanoTime() < dueNanos) {
                         LockSupport.parkNanos(dueNanos - System.nanoTime());
                     }

@@ -4,6 +4,7 @@ package io.taffrail.benchmark.compare;
 import com.google.common.io.MoreFiles;
 import io.taffrail.benchmark.Report;
 import io.taffrail.benchmark.Samples;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.function.ToDoubleFunction;
+import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -90,7 +92,7 @@ public final class QueueSpeed implements Callable<Integer> {
         return CommandLine.ExitCode.OK;
     }
 
-    /** Lets the JIT compilers of all nodes and of this process work first, and afterwards last. */
+    /** Lets the JIT compilers of all nodes and of this process work first. */
     private void warmUp() throws Exception {
         List<ProcessHandle> all = new ArrayList<>(List.of(ProcessHandle.current()));
         products.forEach(product -> all.addAll(product.servers()));
@@ -108,7 +110,8 @@ public final class QueueSpeed implements Callable<Integer> {
             stuckRatios(2);
         }
         if (mayRenice) {
-            compilers.renice(WarmRounds.MEASURING_NICE);
+            // Not lower, because a safepoint can wait for a compiler, and so would every task.
+            compilers.renice(0);
         }
     }
 
@@ -187,8 +190,14 @@ public final class QueueSpeed implements Callable<Integer> {
     }
 
     private void compareLatencies() throws Exception {
-        var results = inTurns(rounds, false, (product, queue) -> QueueLoads.latencyMs(queue));
-        List<Samples> times = print("p99 to the handler, ms", results, Double::doubleValue);
+        countSingleTasks();
+        var results = inTurns(rounds, false, (product, queue) -> QueueLoads.latencyMs(queue, 200));
+        print("median to the handler, ms", results, figures -> figures.get(Figure.END_TO_END_P50));
+        List<Samples> times =
+                print(
+                        "p99 to the handler, ms",
+                        results,
+                        figures -> figures.get(Figure.END_TO_END_P99));
         times.stream()
                 .skip(1)
                 .min(Comparator.comparingDouble(Samples::median))
@@ -196,6 +205,38 @@ public final class QueueSpeed implements Callable<Integer> {
                         best ->
                                 report.atMost(
                                         "p99 / better peer", times.get(0).ratioTo(best), 3, 1.5));
+    }
+
+    /** Counts at a rate at which nothing is batched. */
+    private void countSingleTasks() throws Exception {
+        QueueProduct.Queue queue = taffrail.create(false);
+        double[] before = counts();
+        double medianMs = QueueLoads.latencyMs(queue, 50).get(Figure.END_TO_END_P50);
+        double[] after = counts();
+        queue.delete();
+        double tasks = after[0] - before[0];
+        report.row(
+                "at 50 a second: replicated writes that a task waits for",
+                List.of(2 - (after[1] - before[1]) / tasks));
+        report.row(
+                "at 50 a second: new gRPC calls for a task",
+                List.of((after[2] - before[2]) / tasks));
+        report.row("at 50 a second: median to the handler, ms", List.of(medianMs));
+    }
+
+    /**
+     * Returns the tasks that were delivered so far, the reserved ones among them, and the calls.
+     */
+    private double[] counts() throws IOException {
+        List<String> names = List.of("queue_deliveries", "queue_reserved_deliveries", "grpc_calls");
+        double[] counts = new double[names.size()];
+        for (int i = 0; i < counts.length; i++) {
+            counts[i] =
+                    taffrail.bench()
+                            .sumOf(Pattern.compile("^taffrail_" + names.get(i) + "_total"))
+                            .orElseThrow();
+        }
+        return counts;
     }
 
     private <T> List<Samples> print(

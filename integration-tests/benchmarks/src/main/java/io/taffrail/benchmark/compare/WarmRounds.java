@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -41,6 +42,8 @@ final class WarmRounds {
 
     /** Further processor time in a quiet step for each node after the first. */
     private static final int IDLE_NODE_MS = 10;
+
+    private static final int COUNTED_LENGTHS = 5;
 
     /** Quiet steps after which a deletion, which runs in the background, counts as finished. */
     private static final int DELETION_STEPS = 7;
@@ -128,7 +131,7 @@ final class WarmRounds {
         brokerCounts.start();
         long startNanos = System.nanoTime();
         clientCounts.start();
-        Map<Figure, Double> round = trial.round(length);
+        Map<Figure, Double> round = roundsToCount();
         Counts.Result client = clientCounts.stop();
         long nanos = System.nanoTime() - startNanos;
         Counts.Result brokers = brokerCounts.stop();
@@ -146,6 +149,20 @@ final class WarmRounds {
             figures.putAll(perRecord(brokers.minus(countIdle(nanos)), round.get(Figure.RECORDS)));
         }
         return figures;
+    }
+
+    /**
+     * Runs rounds until the start of the counters no longer matters. Returns what they have moved.
+     */
+    private Map<Figure, Double> roundsToCount() throws Exception {
+        Map<Figure, Double> moved = new EnumMap<>(Figure.class);
+        long endNanos = System.nanoTime() + COUNTED_LENGTHS * length.toNanos();
+        do {
+            Map<Figure, Double> round = new EnumMap<>(trial.round(length));
+            round.keySet().retainAll(Set.of(Figure.MEGABYTES, Figure.RECORDS));
+            round.forEach((figure, value) -> moved.merge(figure, value, Double::sum));
+        } while (System.nanoTime() - endNanos < 0);
+        return moved;
     }
 
     private Counts.Result countIdle(long nanos) throws Exception {
