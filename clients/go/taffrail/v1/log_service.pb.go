@@ -442,6 +442,7 @@ type ProduceRequest struct {
 	Traceparent        string                 `protobuf:"bytes,6,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
 	Tracestate         string                 `protobuf:"bytes,7,opt,name=tracestate,proto3" json:"tracestate,omitempty"`
 	AnyFirstSequence   bool                   `protobuf:"varint,8,opt,name=any_first_sequence,json=anyFirstSequence,proto3" json:"any_first_sequence,omitempty"`
+	MoreFollows        bool                   `protobuf:"varint,9,opt,name=more_follows,json=moreFollows,proto3" json:"more_follows,omitempty"`
 	Records            []*NewRecord           `protobuf:"bytes,14,rep,name=records,proto3" json:"records,omitempty"`
 	Batches            []*RecordBatch         `protobuf:"bytes,15,rep,name=batches,proto3" json:"batches,omitempty"`
 	Parts              []*ProduceRequest      `protobuf:"bytes,16,rep,name=parts,proto3" json:"parts,omitempty"`
@@ -524,6 +525,13 @@ func (x *ProduceRequest) GetTracestate() string {
 func (x *ProduceRequest) GetAnyFirstSequence() bool {
 	if x != nil {
 		return x.AnyFirstSequence
+	}
+	return false
+}
+
+func (x *ProduceRequest) GetMoreFollows() bool {
+	if x != nil {
+		return x.MoreFollows
 	}
 	return false
 }
@@ -3315,7 +3323,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\bPosition\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12&\n" +
 	"\fleader_epoch\x18\x02 \x01(\x05H\x00R\vleaderEpoch\x88\x01\x01B\x0f\n" +
-	"\r_leader_epoch\"\xe7\x03\n" +
+	"\r_leader_epoch\"\x8a\x04\n" +
 	"\x0eProduceRequest\x12\x12\n" +
 	"\x04slot\x18\x01 \x01(\rR\x04slot\x12,\n" +
 	"\x04open\x18\x02 \x01(\v2\x18.taffrail.v1.ProduceOpenR\x04open\x125\n" +
@@ -3325,7 +3333,8 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\n" +
 	"tracestate\x18\a \x01(\tR\n" +
 	"tracestate\x12,\n" +
-	"\x12any_first_sequence\x18\b \x01(\bR\x10anyFirstSequence\x120\n" +
+	"\x12any_first_sequence\x18\b \x01(\bR\x10anyFirstSequence\x12!\n" +
+	"\fmore_follows\x18\t \x01(\bR\vmoreFollows\x120\n" +
 	"\arecords\x18\x0e \x03(\v2\x16.taffrail.v1.NewRecordR\arecords\x122\n" +
 	"\abatches\x18\x0f \x03(\v2\x18.taffrail.v1.RecordBatchR\abatches\x121\n" +
 	"\x05parts\x18\x10 \x03(\v2\x1b.taffrail.v1.ProduceRequestR\x05partsB\x17\n" +

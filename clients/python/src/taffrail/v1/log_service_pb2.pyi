@@ -82,7 +82,7 @@ class Position(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
 
 class ProduceRequest(_message.Message):
-    __slots__ = ("slot", "open", "expected_base_offset", "base_sequence", "traceparent", "tracestate", "any_first_sequence", "records", "batches", "parts")
+    __slots__ = ("slot", "open", "expected_base_offset", "base_sequence", "traceparent", "tracestate", "any_first_sequence", "more_follows", "records", "batches", "parts")
     SLOT_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     EXPECTED_BASE_OFFSET_FIELD_NUMBER: _ClassVar[int]
@@ -90,6 +90,7 @@ class ProduceRequest(_message.Message):
     TRACEPARENT_FIELD_NUMBER: _ClassVar[int]
     TRACESTATE_FIELD_NUMBER: _ClassVar[int]
     ANY_FIRST_SEQUENCE_FIELD_NUMBER: _ClassVar[int]
+    MORE_FOLLOWS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     BATCHES_FIELD_NUMBER: _ClassVar[int]
     PARTS_FIELD_NUMBER: _ClassVar[int]
@@ -100,10 +101,11 @@ class ProduceRequest(_message.Message):
     traceparent: str
     tracestate: str
     any_first_sequence: bool
+    more_follows: bool
     records: _containers.RepeatedCompositeFieldContainer[NewRecord]
     batches: _containers.RepeatedCompositeFieldContainer[_records_pb2.RecordBatch]
     parts: _containers.RepeatedCompositeFieldContainer[ProduceRequest]
-    def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[ProduceOpen, _Mapping]] = ..., expected_base_offset: _Optional[int] = ..., base_sequence: _Optional[int] = ..., traceparent: _Optional[str] = ..., tracestate: _Optional[str] = ..., any_first_sequence: bool = ..., records: _Optional[_Iterable[_Union[NewRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[ProduceRequest, _Mapping]]] = ...) -> None: ...
+    def __init__(self, slot: _Optional[int] = ..., open: _Optional[_Union[ProduceOpen, _Mapping]] = ..., expected_base_offset: _Optional[int] = ..., base_sequence: _Optional[int] = ..., traceparent: _Optional[str] = ..., tracestate: _Optional[str] = ..., any_first_sequence: bool = ..., more_follows: bool = ..., records: _Optional[_Iterable[_Union[NewRecord, _Mapping]]] = ..., batches: _Optional[_Iterable[_Union[_records_pb2.RecordBatch, _Mapping]]] = ..., parts: _Optional[_Iterable[_Union[ProduceRequest, _Mapping]]] = ...) -> None: ...
 
 class ProduceOpen(_message.Message):
     __slots__ = ("topic", "partition", "acks", "timeout_ms", "topic_id", "routing", "leader_epoch", "producer_id", "producer_epoch")

@@ -47,6 +47,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     private State state = new Opening();
     private CompletableFuture<AppendTicket> lastSubmitted = new CompletableFuture<>();
     private boolean checking; // on a worker
+    private boolean gathering;
     private boolean refused; // by the log, so later requests get no answer
     private boolean finishingWrites; // waiting requests are not appended here
     private volatile boolean failed; // read by other threads, which then append nothing
@@ -174,6 +175,14 @@ final class LeaderProduceSlot implements ProduceSlot {
         }
     }
 
+    @Override
+    public void gather(boolean isOn) {
+        gathering = isOn;
+        if (!isOn) {
+            advance();
+        }
+    }
+
     private int inFlight() {
         return waiting.size() + (checking ? 1 : 0) + unwritten.size() + unanswered.size();
     }
@@ -182,7 +191,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     public void refuse(Status why) {
         if (!isEnding()) {
             ending = Optional.of(why);
-            settle();
+            gather(false);
         }
     }
 
@@ -204,7 +213,7 @@ final class LeaderProduceSlot implements ProduceSlot {
     }
 
     private boolean mayAppend() {
-        return !checking && !finishingWrites && !waiting.isEmpty();
+        return !checking && !gathering && !finishingWrites && !waiting.isEmpty();
     }
 
     /** Returns the condition for writing the next request: none before it has failed (P23). */

@@ -25,6 +25,9 @@ interface ProduceSlot {
     /** Accepts a request with records. Requests after a failed one are ignored. */
     void take(WriteRequest request);
 
+    /** Lets requests wait for further ones, so that they share an fsync, or ends that. */
+    default void gather(boolean isOn) {}
+
     /** Ends the slot with this status, once all requests before are appended and answered. */
     void refuse(Status why);
 

@@ -44,6 +44,11 @@ final class ProduceStream
     private boolean finishingWrites;
     private boolean halfClosed;
 
+    /**
+     * Slot whose requests wait, because the client has announced another. Null if there is none.
+     */
+    private ProduceSlot gathering;
+
     /** Request whose producer ids are being checked. The stream reads no other meanwhile. */
     private Optional<WriteRequest> unchecked = Optional.empty();
 
@@ -131,6 +136,9 @@ final class ProduceStream
 
     @Override
     public boolean proceed() {
+        if (halfClosed || !acceptsMore()) {
+            endGathering();
+        }
         if ((halfClosed && unchecked.isEmpty()) || lifetimeEnd.isPresent()) {
             endIfDone();
         }
@@ -138,11 +146,22 @@ final class ProduceStream
         if (finishingWrites && writesAreAnswered()) {
             writesFinished.complete(null);
         }
-        if (unchecked.isPresent()) {
-            return false;
-        }
+        return acceptsMore();
+    }
+
+    private boolean acceptsMore() {
         // Stop reading from a client that does not read its answers. They would pile up here.
-        return flow.acceptsMore(stream.memory().isScarce()) && stream.isReady();
+        return unchecked.isEmpty()
+                && flow.acceptsMore(stream.memory().isScarce())
+                && stream.isReady();
+    }
+
+    private void endGathering() {
+        ProduceSlot slot = gathering;
+        gathering = null;
+        if (slot != null) {
+            slot.gather(false);
+        }
     }
 
     @Override
@@ -152,6 +171,7 @@ final class ProduceStream
 
     @Override
     public void onTick() {
+        endGathering();
         long silenceNanos = services.limits().idleInterval().toNanos() / 2;
         slots.all().forEach(slot -> slot.breakSilence(silenceNanos));
     }
@@ -225,6 +245,9 @@ final class ProduceStream
     }
 
     private void take(WriteRequest request, Optional<LogFailure> refusal) {
+        if (gathering != null && gathering.number() != request.slot()) {
+            endGathering();
+        }
         Optional<ProduceSlot> slot = slots.get(request.slot());
         Optional<LogFailure> broken =
                 refusal.isPresent() ? refusal : request.brokenRule(slot.isPresent());
@@ -243,9 +266,16 @@ final class ProduceStream
             slot.refuse(StatusTranslator.toStatus(broken.get()));
         } else if (request.hasRecords()) {
             services.observer().received(request.bytes());
+            if (request.message().getMoreFollows()) {
+                gathering = slot;
+                slot.gather(true);
+            }
             slot.take(request);
         } else {
             flow.dropped(request);
+        }
+        if (!request.message().getMoreFollows()) {
+            endGathering();
         }
     }
 

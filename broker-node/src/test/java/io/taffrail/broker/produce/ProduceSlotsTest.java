@@ -30,6 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests many slots on one stream, and the rules of slots. */
@@ -82,6 +83,36 @@ class ProduceSlotsTest {
         }
         assertThat(TestBatches.read(leaders.get(6).log()))
                 .containsExactly("7:0", "7:1", "7:2", "7:3", "7:4");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"same slot, 3", "other slot, 2", "half-close, 2", "broken rule, 2"})
+    void requestsWaitForAnAnnouncedOneUntilAnythingElseComes(String next, int stored)
+            throws Exception {
+        FakePartitionLeader leader = fixture.lead(0);
+        fixture.lead(1);
+        ProduceClient client = fixture.produce().open(1, 0);
+        client.opened(1);
+        for (int sequence = 0; sequence < 2; sequence++) {
+            client.send(
+                    ProduceClient.on(1)
+                            .setMoreFollows(true)
+                            .addBatches(batch(7, 0, sequence, "a")));
+        }
+        client.saysNothing();
+        assertThat(TestBatches.read(leader.log())).isEmpty();
+
+        switch (next) {
+            case "same slot" -> client.batches(1, batch(7, 0, 2, "b"));
+            case "other slot" -> client.send(ProduceClient.on(2).setOpen(ProduceClient.openOf(1)));
+            case "half-close" -> client.halfClose();
+            default -> client.open(1, 0);
+        }
+
+        for (int acks = 0; acks < stored; ) {
+            acks += client.next() instanceof ProduceClient.Ack ? 1 : 0;
+        }
+        assertThat(TestBatches.read(leader.log())).hasSize(stored);
     }
 
     @Test

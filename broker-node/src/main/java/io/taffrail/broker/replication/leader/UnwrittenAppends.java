@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  */
 final class UnwrittenAppends {
     /** Number of writes after which the thread serves other tasks first. */
-    private static final int MAX_IN_A_ROW = 4;
+    private static final int MAX_IN_A_ROW = 8;
 
     private record Append(
             Supplier<AppendTicket> write,

@@ -26,6 +26,9 @@ final class BatchPipeline {
     /** With so many unanswered batches, the open batch keeps growing after its linger time. */
     private static final int UNFILLED_IN_FLIGHT = 5;
 
+    /** Number of sealed batches from which they leave even during a backlog. */
+    private static final int GATHERED = 8;
+
     private final PartitionRef partition;
     private final BatchQueue queue;
     private final PartitionWriter writer;
@@ -123,9 +126,18 @@ final class BatchPipeline {
 
     /** Returns when the open batch was started, or empty unless it could be sent now. */
     OptionalLong sendableSinceNanos() {
-        return again.isEmpty() && unanswered.size() < Math.min(maxInFlight, UNFILLED_IN_FLIGHT)
-                ? queue.openSinceNanos()
-                : OptionalLong.empty();
+        return takesUnfilled() ? queue.openSinceNanos() : OptionalLong.empty();
+    }
+
+    /** Returns whether a batch that is not full may follow the sealed ones. */
+    boolean takesUnfilled() {
+        return again.isEmpty() && unanswered.size() < Math.min(maxInFlight, UNFILLED_IN_FLIGHT);
+    }
+
+    /** Returns whether there are sealed batches that gain from waiting for further ones. */
+    boolean mayGather() {
+        int sealed = queue.sealedCount();
+        return again.isEmpty() && sealed > 0 && sealed < Math.min(maxInFlight, GATHERED);
     }
 
     /**
@@ -152,7 +164,9 @@ final class BatchPipeline {
         }
         batch.sentAt(now);
         unanswered.add(batch);
-        slot.send(batch.encoded(), batch.trace(), batch.expectedOffset());
+        boolean moreFollows =
+                again.isEmpty() && unanswered.size() < maxInFlight && queue.sealedCount() > 0;
+        slot.send(batch.encoded(), batch.trace(), batch.expectedOffset(), moreFollows);
         return true;
     }
 

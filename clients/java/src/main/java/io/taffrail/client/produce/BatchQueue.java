@@ -177,9 +177,22 @@ final class BatchQueue {
                 : OptionalLong.empty();
     }
 
-    /** Returns how much of the buffer the open batch takes. */
-    synchronized int openBytes() {
-        return open == null ? 0 : open.bufferedBytes();
+    /** Returns when the oldest batch was started, or empty if there is none. */
+    synchronized OptionalLong sinceNanos() {
+        return full.isEmpty() ? openSinceNanos() : OptionalLong.of(full.element().createdNanos());
+    }
+
+    /** Returns how much of the buffer the batches take. */
+    synchronized int bufferedBytes() {
+        int bytes = open == null ? 0 : open.bufferedBytes();
+        for (ProducerBatch sealed : full) {
+            bytes += sealed.bufferedBytes();
+        }
+        return bytes;
+    }
+
+    synchronized int sealedCount() {
+        return full.size();
     }
 
     synchronized boolean isEmpty() {

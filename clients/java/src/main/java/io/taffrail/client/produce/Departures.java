@@ -5,10 +5,12 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
@@ -20,7 +22,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A backlog leaves in portions, the oldest batches first. Most of the producer's buffer then
  * belongs to batches that still grow, so they become several times as large as if all left at once.
- * Used only on the producer's thread.
+ * A batch that fills up meanwhile keeps its place too, and leaves with those behind it, so that the
+ * broker forces them all with one fsync. Used only on the producer's thread.
  */
 final class Departures {
     /** Unanswered batches from which others wait. With fewer, the network is the limit. */
@@ -35,15 +38,18 @@ final class Departures {
      */
     private static final long LONGEST_SILENCE_NANOS = Duration.ofMillis(500).toNanos();
 
+    /** Size from which a batch counts by its bytes. Smaller ones are limited by their number. */
+    private static final int LARGE_BYTES = 32 << 10;
+
     /** Longest linger time that a pause cancels. A user who sets more wants large batches. */
     private static final Duration SHORT_LINGER = Duration.ofMillis(5);
 
     /** Partition whose open batch waits. */
     interface Partition {
-        /** Returns when the open batch was started, or empty if it has left as a full one. */
-        OptionalLong openSinceNanos();
+        /** Returns when the oldest batch that was never sent was started, if there is one. */
+        OptionalLong unsentSinceNanos();
 
-        int openBytes();
+        int unsentBytes();
 
         boolean hasUnanswered();
 
@@ -55,12 +61,17 @@ final class Departures {
     /** Batches that could leave together. */
     private record Portion(List<Partition> partitions, long sinceNanos, boolean isFull) {}
 
+    private record Sent(long nanos, int bytes) {}
+
     private final long lingerNanos;
     private final LongSupplier windowBytes;
     private final LongSupplier nanoTime;
     private final BiConsumer<Duration, Runnable> later;
     private final Map<Partition, Long> waiting = new LinkedHashMap<>(); // with the batch's start
     private final Deque<Departure> unanswered = new ArrayDeque<>();
+    private final Set<Partition> kept = new HashSet<>(); // waiting ones with a sealed batch
+    private final Deque<Sent> large = new ArrayDeque<>(); // unanswered, full or not
+    private long largeBytes;
     private final boolean lingerIsShort;
     private long answeredNanos;
     private long lastSentNanos;
@@ -89,8 +100,12 @@ final class Departures {
     }
 
     /** Called when a batch is sent to this broker, whether it is full or not. */
-    void sent() {
+    void sent(int bytes) {
         lastSentNanos = nanoTime.getAsLong();
+        if (bytes >= LARGE_BYTES) {
+            large.add(new Sent(lastSentNanos, bytes));
+            largeBytes += bytes;
+        }
     }
 
     /** Lets an open batch leave after those that were added before it. */
@@ -101,6 +116,26 @@ final class Departures {
             waiting.put(partition, openSinceNanos);
         }
         lookAt(dueNanos(openSinceNanos, isHeld()));
+    }
+
+    /**
+     * Returns whether a partition's sealed batches wait for its departure, because they would only
+     * queue behind a backlog.
+     */
+    boolean keeps(Partition partition) {
+        boolean isKept = isBusy(2) && waiting.size() > 1 && waiting.containsKey(partition);
+        if (isKept) {
+            kept.add(partition);
+            lookAt(dueNanos(waiting.get(partition), isHeld()));
+        } else {
+            kept.remove(partition);
+        }
+        return isKept;
+    }
+
+    /** Returns whether large batches take at least this part of the window. */
+    private boolean isBusy(int divisor) {
+        return largeBytes > 0 && largeBytes >= windowBytes.getAsLong() / divisor;
     }
 
     /**
@@ -119,14 +154,18 @@ final class Departures {
      * to its departure, so that a partition that hangs does not delay the others.
      */
     void answered(long sentNanos) {
-        if (unanswered.isEmpty() || unanswered.element().nanos() - sentNanos > 0) {
-            return;
+        boolean wasHeld = isHeld();
+        boolean isNews = unanswered.removeIf(departure -> departure.nanos() - sentNanos <= 0);
+        while (!large.isEmpty() && large.element().nanos() - sentNanos <= 0) {
+            largeBytes -= large.remove().bytes();
+            isNews = true;
         }
-        answeredNanos = nanoTime.getAsLong();
-        if (isHeld()) {
-            lookAt(answeredNanos);
+        if (isNews) {
+            answeredNanos = nanoTime.getAsLong();
+            if (wasHeld) {
+                lookAt(answeredNanos);
+            }
         }
-        unanswered.removeIf(departure -> departure.nanos() - sentNanos <= 0);
     }
 
     /**
@@ -138,7 +177,7 @@ final class Departures {
         for (Departure departure : unanswered) {
             batches += departure.batches();
         }
-        return batches >= IN_FLIGHT && waiting.size() > 1;
+        return (batches >= IN_FLIGHT || isBusy(1)) && waiting.size() > 1;
     }
 
     private long dueNanos(long sinceNanos, boolean awaitsAnswer) {
@@ -148,7 +187,8 @@ final class Departures {
         long silenceNanos = Math.max(0, answeredNanos - sinceNanos) + LONGEST_SILENCE_NANOS;
         return sinceNanos
                 + Math.max(
-                        hurried || afterPause ? 0 : lingerNanos, awaitsAnswer ? silenceNanos : 0);
+                        !kept.isEmpty() || hurried || afterPause ? 0 : lingerNanos,
+                        awaitsAnswer ? silenceNanos : 0);
     }
 
     private void lookAt(long nanos) {
@@ -169,7 +209,7 @@ final class Departures {
         if (held && !isHeld()) {
             lookAt(now); // the other batches have left as full ones
         } else if (!next.partitions().isEmpty()) {
-            boolean passes = next.isFull() && unanswered.size() < PORTIONS;
+            boolean passes = next.isFull() && unanswered.size() < PORTIONS && !isBusy(1);
             long due = dueNanos(next.sinceNanos(), held && !passes);
             if (due - now > 0) {
                 lookAt(due);
@@ -186,12 +226,13 @@ final class Departures {
         long ageNanos = 0;
         for (var all = waiting.keySet().iterator(); all.hasNext() && roomBytes > 0; ) {
             Partition partition = all.next();
-            OptionalLong since = partition.openSinceNanos();
+            OptionalLong since = partition.unsentSinceNanos();
             if (since.isEmpty()) {
                 all.remove();
+                kept.remove(partition);
             } else if (!held || !partition.hasUnanswered()) {
                 partitions.add(partition);
-                roomBytes -= partition.openBytes();
+                roomBytes -= partition.unsentBytes();
                 ageNanos = Math.max(ageNanos, now - since.getAsLong());
             }
         }
@@ -200,6 +241,7 @@ final class Departures {
 
     private void depart(Portion portion, long now) {
         portion.partitions().forEach(waiting::remove);
+        portion.partitions().forEach(kept::remove);
         unanswered.add(new Departure(now, portion.partitions().size()));
         if (unanswered.size() > IN_FLIGHT) {
             unanswered.remove();

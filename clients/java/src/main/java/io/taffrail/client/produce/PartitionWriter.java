@@ -101,7 +101,7 @@ final class PartitionWriter implements Departures.Partition {
         if (slot == null) {
             open(now);
         }
-        if (isLeaving) {
+        if (isLeaving || (opened && pipeline.mayGather() && slot.keepsBack())) {
             return;
         }
         while (opened && pipeline.sendNext(slot, now)) {
@@ -113,13 +113,13 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     @Override
-    public OptionalLong openSinceNanos() {
-        return queue.openSinceNanos();
+    public OptionalLong unsentSinceNanos() {
+        return queue.sinceNanos();
     }
 
     @Override
-    public int openBytes() {
-        return queue.openBytes();
+    public int unsentBytes() {
+        return queue.bufferedBytes();
     }
 
     @Override
@@ -129,8 +129,10 @@ final class PartitionWriter implements Departures.Partition {
 
     @Override
     public void depart() {
-        if (opened && pipeline.sendableSinceNanos().isPresent()) {
-            queue.seal();
+        if (opened) {
+            if (pipeline.takesUnfilled()) {
+                queue.seal();
+            }
             pump();
         }
     }

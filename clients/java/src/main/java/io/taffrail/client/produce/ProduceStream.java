@@ -41,19 +41,30 @@ final class ProduceStream {
             return address;
         }
 
-        void send(ProducedBatch batch, TraceHeader trace, OptionalLong expectedOffset) {
+        void send(
+                ProducedBatch batch,
+                TraceHeader trace,
+                OptionalLong expectedOffset,
+                boolean moreFollows) {
             ProduceRequest.Builder fields = ProduceRequest.newBuilder().setSlot(number);
+            fields.setMoreFollows(moreFollows && slots.size() > 1); // as in sendSoon
             expectedOffset.ifPresent(fields::setExpectedBaseOffset);
             if (trace != null) {
                 fields.setTraceparent(trace.parent()).setTracestate(trace.state());
             }
-            departures.sent();
-            sendSoon(ProduceFrame.of(fields.build(), batch));
+            ProduceFrame frame = ProduceFrame.of(fields.build(), batch);
+            departures.sent(frame.bytes());
+            sendSoon(frame);
         }
 
         /** Lets the writer's open batch, which was started at this time, leave with the others. */
         void linger(long sinceNanos) {
             departures.add(writer, sinceNanos);
+        }
+
+        /** Returns whether the writer's sealed batches wait for their turn in a backlog. */
+        boolean keepsBack() {
+            return departures.keeps(writer);
         }
 
         /** Called with the time at which a batch was sent that is acknowledged now. */

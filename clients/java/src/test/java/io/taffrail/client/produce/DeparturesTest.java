@@ -41,12 +41,12 @@ class DeparturesTest {
         }
 
         @Override
-        public OptionalLong openSinceNanos() {
+        public OptionalLong unsentSinceNanos() {
             return sinceNanos;
         }
 
         @Override
-        public int openBytes() {
+        public int unsentBytes() {
             return bytes;
         }
 
@@ -90,10 +90,10 @@ class DeparturesTest {
     void aBatchForAnIdleBrokerLeavesAtOnce() {
         startAt(10, "first");
         runUntil(10);
-        departures.sent();
+        departures.sent(1);
         startAt(11, "soon after");
         runUntil(16);
-        departures.sent();
+        departures.sent(1);
         startAt(30, "unanswered");
         runUntil(40);
         departures.answered(MILLISECONDS.toNanos(35));
@@ -108,7 +108,7 @@ class DeparturesTest {
     @Test
     void aBrokerThatGetsFullBatchesIsNotIdle() {
         runUntil(10);
-        departures.sent();
+        departures.sent(1);
         startAt(11, "a");
         runUntil(100);
 
@@ -218,6 +218,36 @@ class DeparturesTest {
         runUntil(899);
 
         assertThat(departed).hasSize(80).endsWith("p79 at 400");
+    }
+
+    @Test
+    void fullBatchesKeepTheirPlacesWhileTheWindowIsFull() {
+        departures = departures(Duration.ofMinutes(1));
+        Batch full = startAt(0, "full");
+        startAt(1, "open");
+        assertThat(departures.keeps(full)).as("at an idle broker").isFalse();
+
+        departures.sent(1 << 20);
+        assertThat(departures.keeps(full)).isTrue();
+        runUntil(100);
+        assertThat(departed).isEmpty();
+        departures.answered(MILLISECONDS.toNanos(1));
+        runUntil(101);
+
+        assertThat(departed).containsExactly("full at 100", "open at 100");
+    }
+
+    @Test
+    void aFullBatchPassesPartitionsThatHang() {
+        departures = departures(Duration.ofMinutes(1));
+        departures.sent(1 << 20);
+        Batch full = startAt(0, "full");
+        startAt(1, "open");
+
+        assertThat(departures.keeps(full)).isTrue();
+        runUntil(1_000);
+
+        assertThat(departed).contains("full at 500");
     }
 
     @Test
