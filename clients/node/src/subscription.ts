@@ -292,7 +292,7 @@ export class Subscription {
       }
       this.inbox.disconnect();
       this.#outage.failed(error, performance.now());
-      const loss = this.outputs.loss(); // without a stream, no commit finds it
+      const loss = this.inbox.terms.membership && this.outputs.loss(); // without a stream, no commit finds it
       if (loss) this.#onLoss(loss);
       await this.connection.sleep(backoffMs(++failures, error), signal);
     }

@@ -6,6 +6,7 @@ import math
 import numbers
 import operator
 from collections.abc import Callable, Iterable, Iterator
+from datetime import timedelta
 from decimal import Decimal
 from time import monotonic, time_ns
 from typing import TypedDict
@@ -195,6 +196,8 @@ class Producer:
     # Results
 
     def result(self, entry: Entry, timeout: Duration | None) -> Steps[Stored]:
+        if isinstance(timeout, timedelta):
+            timeout = max(timeout, timedelta(0))
         if isinstance(timeout, numbers.Real | Decimal) and float(timeout) < 0:
             timeout = 0  # the rest of a deadline that has passed
         failures = self._sender.failures
@@ -252,7 +255,7 @@ class Producer:
         if not (yield from self.settle(_checks.deadline(timeout))):
             count = self._sender.buffered()[0]
             left = f"{count} records are still being sent" if count else "callbacks are running"
-            limit = timeout if isinstance(timeout, str) else f"{timeout} s"
+            limit = timeout if isinstance(timeout, str | timedelta) else f"{timeout} s"
             message = f"flush did not finish within {limit}: {left}"
             raise _errors.FlushTimeout(message, "DEADLINE_EXCEEDED", maybe_stored=True)
         self._sender.failures.raise_unseen()

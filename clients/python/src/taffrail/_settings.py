@@ -6,7 +6,7 @@ import re
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import datetime, timedelta
 from typing import Literal, TypeAlias, TypedDict
 
 from taffrail import _checks, _doubts
@@ -78,7 +78,7 @@ class Settings:
     def warn_of_conflicts(self, given: Options) -> None:
         if self.linger >= self.delivery_timeout:
             _doubts.warn("linger", "is not below delivery_timeout, so records can fail unsent")
-        elif self.linger >= 5 and not isinstance(given.get("linger"), str):
+        elif self.linger >= 5 and not isinstance(given.get("linger"), str | timedelta):
             _doubts.warn(
                 "linger", "is %s, which counts as seconds, not as milliseconds", self.linger
             )

@@ -119,6 +119,7 @@ final class LeaderProduceSlot implements ProduceSlot {
         waiting.forEach(other::take);
         waiting.clear();
         ending.ifPresent(other::refuse);
+        ending = Optional.empty();
     }
 
     private void announce(PartitionLeader leader) {

@@ -14,6 +14,7 @@ import io.taffrail.broker.stream.StreamHandler;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +31,7 @@ final class ProduceStream
     private static final Logger LOG = LoggerFactory.getLogger(ProduceStream.class);
     private static final Status OK = Status.getDefaultInstance();
     private static final int TICKS_PER_INTERVAL = 4;
+    private static final Duration GATHER_AT_MOST = Duration.ofMillis(50);
 
     private final ProduceServices services;
     private final OpenWrites writes;
@@ -48,6 +50,8 @@ final class ProduceStream
      * Slot whose requests wait, because the client has announced another. Null if there is none.
      */
     private ProduceSlot gathering;
+
+    private boolean isAlarmSet;
 
     /** Request whose producer ids are being checked. The stream reads no other meanwhile. */
     private Optional<WriteRequest> unchecked = Optional.empty();
@@ -156,6 +160,21 @@ final class ProduceStream
                 && stream.isReady();
     }
 
+    /** One alarm serves many gatherings, because each would wake two threads. */
+    private void beginGathering(ProduceSlot slot) {
+        gathering = slot;
+        slot.gather(true);
+        if (!isAlarmSet) {
+            isAlarmSet = true;
+            stream.after(
+                    GATHER_AT_MOST,
+                    () -> {
+                        isAlarmSet = false;
+                        endGathering();
+                    });
+        }
+    }
+
     private void endGathering() {
         ProduceSlot slot = gathering;
         gathering = null;
@@ -171,7 +190,6 @@ final class ProduceStream
 
     @Override
     public void onTick() {
-        endGathering();
         long silenceNanos = services.limits().idleInterval().toNanos() / 2;
         slots.all().forEach(slot -> slot.breakSilence(silenceNanos));
     }
@@ -267,8 +285,7 @@ final class ProduceStream
         } else if (request.hasRecords()) {
             services.observer().received(request.bytes());
             if (request.message().getMoreFollows()) {
-                gathering = slot;
-                slot.gather(true);
+                beginGathering(slot);
             }
             slot.take(request);
         } else {

@@ -161,7 +161,7 @@ public final class ServerStream<Q, R> {
     }
 
     /** Runs a task like {@link #later}, after a delay. */
-    void after(Duration delay, Runnable task) {
+    public void after(Duration delay, Runnable task) {
         var unused = timer.schedule(() -> later(task), delay.toNanos(), TimeUnit.NANOSECONDS);
     }
 

@@ -61,7 +61,7 @@ final class ProduceFixture {
 
     private final Path directory;
     private final ExecutorService workers = Executors.newFixedThreadPool(2);
-    private final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
+    final ScheduledExecutorService timer = Executors.newScheduledThreadPool(1);
     final ConnectionLifetimes lifetimes =
             new ConnectionLifetimes(Duration.ofHours(1), timer, new Random(1));
     private final List<FakePartitionLeader> leaders = new ArrayList<>();

@@ -23,6 +23,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -86,13 +88,15 @@ class ProduceSlotsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"same slot, 3", "other slot, 2", "half-close, 2", "broken rule, 2"})
+    @CsvSource({"same slot, 3", "other slot, 2", "half-close, 2", "broken rule, 2", "nothing, 2"})
     void requestsWaitForAnAnnouncedOneUntilAnythingElseComes(String next, int stored)
             throws Exception {
         FakePartitionLeader leader = fixture.lead(0);
         fixture.lead(1);
         ProduceClient client = fixture.produce().open(1, 0);
         client.opened(1);
+        CountDownLatch timeStands = new CountDownLatch(1);
+        var unused = fixture.timer.submit(() -> timeStands.await(1, TimeUnit.MINUTES));
         for (int sequence = 0; sequence < 2; sequence++) {
             client.send(
                     ProduceClient.on(1)
@@ -106,12 +110,14 @@ class ProduceSlotsTest {
             case "same slot" -> client.batches(1, batch(7, 0, 2, "b"));
             case "other slot" -> client.send(ProduceClient.on(2).setOpen(ProduceClient.openOf(1)));
             case "half-close" -> client.halfClose();
-            default -> client.open(1, 0);
+            case "broken rule" -> client.open(1, 0);
+            default -> timeStands.countDown();
         }
 
         for (int acks = 0; acks < stored; ) {
             acks += client.next() instanceof ProduceClient.Ack ? 1 : 0;
         }
+        timeStands.countDown();
         assertThat(TestBatches.read(leader.log())).hasSize(stored);
     }
 

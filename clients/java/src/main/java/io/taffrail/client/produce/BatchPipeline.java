@@ -137,7 +137,10 @@ final class BatchPipeline {
     /** Returns whether there are sealed batches that gain from waiting for further ones. */
     boolean mayGather() {
         int sealed = queue.sealedCount();
-        return again.isEmpty() && sealed > 0 && sealed < Math.min(maxInFlight, GATHERED);
+        return again.isEmpty()
+                && !queue.isAwaited()
+                && sealed > 0
+                && sealed < Math.min(maxInFlight, GATHERED);
     }
 
     /**
@@ -166,7 +169,7 @@ final class BatchPipeline {
         unanswered.add(batch);
         boolean moreFollows =
                 again.isEmpty() && unanswered.size() < maxInFlight && queue.sealedCount() > 0;
-        slot.send(batch.encoded(), batch.trace(), batch.expectedOffset(), moreFollows);
+        slot.send(batch.encoded(), batch.trace(), batch.expectedOffset(), moreFollows, now);
         return true;
     }
 

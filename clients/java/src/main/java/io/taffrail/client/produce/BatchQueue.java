@@ -51,6 +51,7 @@ final class BatchQueue {
     private long sealedRecords;
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
+    private boolean isAwaited;
     private int lastBytes; // of the batch before the open one
 
     /**
@@ -120,7 +121,7 @@ final class BatchQueue {
         dateNewRecords(clock.nanoTime());
         seal();
         open = batch;
-        sealOpen();
+        seal();
     }
 
     /** Returns the number of records that were ever added. */
@@ -160,6 +161,7 @@ final class BatchQueue {
 
     /** Closes the open batch, so that it is sent without further lingering. */
     synchronized void seal() {
+        isAwaited = open != null || !full.isEmpty();
         if (open != null) {
             sealOpen();
         }
@@ -167,7 +169,13 @@ final class BatchQueue {
 
     /** Removes and returns the next batch that takes no more records, or null if there is none. */
     synchronized ProducerBatch takeFull() {
+        isAwaited &= full.size() > 1;
         return full.poll();
+    }
+
+    /** Returns whether a caller of {@link #seal}, such as a flush, waits for the sealed batches. */
+    synchronized boolean isAwaited() {
+        return isAwaited;
     }
 
     /** Returns when the open batch was started, or empty unless it is the next batch to send. */

@@ -100,10 +100,10 @@ final class Departures {
     }
 
     /** Called when a batch is sent to this broker, whether it is full or not. */
-    void sent(int bytes) {
+    void sent(int bytes, long sentNanos) {
         lastSentNanos = nanoTime.getAsLong();
         if (bytes >= LARGE_BYTES) {
-            large.add(new Sent(lastSentNanos, bytes));
+            large.add(new Sent(sentNanos, bytes));
             largeBytes += bytes;
         }
     }
@@ -120,13 +120,19 @@ final class Departures {
 
     /**
      * Returns whether a partition's sealed batches wait for its departure, because they would only
-     * queue behind a backlog.
+     * queue behind a backlog. The wait is limited, because a busy partition alone can fill the
+     * window.
      */
     boolean keeps(Partition partition) {
-        boolean isKept = isBusy(2) && waiting.size() > 1 && waiting.containsKey(partition);
+        Long sinceNanos = waiting.get(partition);
+        boolean isKept =
+                sinceNanos != null
+                        && nanoTime.getAsLong() - sinceNanos < BatchQueue.GROWTH_NANOS
+                        && waiting.size() > 1
+                        && isBusy(2);
         if (isKept) {
             kept.add(partition);
-            lookAt(dueNanos(waiting.get(partition), isHeld()));
+            lookAt(dueNanos(sinceNanos, isHeld()));
         } else {
             kept.remove(partition);
         }
@@ -154,7 +160,7 @@ final class Departures {
      * to its departure, so that a partition that hangs does not delay the others.
      */
     void answered(long sentNanos) {
-        boolean wasHeld = isHeld();
+        boolean wasHeld = isHeld() || isBusy(1);
         boolean isNews = unanswered.removeIf(departure -> departure.nanos() - sentNanos <= 0);
         while (!large.isEmpty() && large.element().nanos() - sentNanos <= 0) {
             largeBytes -= large.remove().bytes();
@@ -177,7 +183,7 @@ final class Departures {
         for (Departure departure : unanswered) {
             batches += departure.batches();
         }
-        return (batches >= IN_FLIGHT || isBusy(1)) && waiting.size() > 1;
+        return batches >= IN_FLIGHT && waiting.size() > 1;
     }
 
     private long dueNanos(long sinceNanos, boolean awaitsAnswer) {
@@ -209,8 +215,9 @@ final class Departures {
         if (held && !isHeld()) {
             lookAt(now); // the other batches have left as full ones
         } else if (!next.partitions().isEmpty()) {
-            boolean passes = next.isFull() && unanswered.size() < PORTIONS && !isBusy(1);
-            long due = dueNanos(next.sinceNanos(), held && !passes);
+            boolean passes = next.isFull() && unanswered.size() < PORTIONS;
+            boolean lacksRoom = next.isFull() && waiting.size() > 1 && isBusy(1);
+            long due = dueNanos(next.sinceNanos(), (held && !passes) || lacksRoom);
             if (due - now > 0) {
                 lookAt(due);
             } else {

@@ -45,7 +45,8 @@ final class ProduceStream {
                 ProducedBatch batch,
                 TraceHeader trace,
                 OptionalLong expectedOffset,
-                boolean moreFollows) {
+                boolean moreFollows,
+                long sentNanos) {
             ProduceRequest.Builder fields = ProduceRequest.newBuilder().setSlot(number);
             fields.setMoreFollows(moreFollows && slots.size() > 1); // as in sendSoon
             expectedOffset.ifPresent(fields::setExpectedBaseOffset);
@@ -53,7 +54,7 @@ final class ProduceStream {
                 fields.setTraceparent(trace.parent()).setTracestate(trace.state());
             }
             ProduceFrame frame = ProduceFrame.of(fields.build(), batch);
-            departures.sent(frame.bytes());
+            departures.sent(frame.bytes(), sentNanos);
             sendSoon(frame);
         }
 

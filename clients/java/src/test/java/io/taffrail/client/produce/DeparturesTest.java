@@ -90,10 +90,10 @@ class DeparturesTest {
     void aBatchForAnIdleBrokerLeavesAtOnce() {
         startAt(10, "first");
         runUntil(10);
-        departures.sent(1);
+        departures.sent(1, 0);
         startAt(11, "soon after");
         runUntil(16);
-        departures.sent(1);
+        departures.sent(1, 0);
         startAt(30, "unanswered");
         runUntil(40);
         departures.answered(MILLISECONDS.toNanos(35));
@@ -108,7 +108,7 @@ class DeparturesTest {
     @Test
     void aBrokerThatGetsFullBatchesIsNotIdle() {
         runUntil(10);
-        departures.sent(1);
+        departures.sent(1, 0);
         startAt(11, "a");
         runUntil(100);
 
@@ -224,10 +224,11 @@ class DeparturesTest {
     void fullBatchesKeepTheirPlacesWhileTheWindowIsFull() {
         departures = departures(Duration.ofMinutes(1));
         Batch full = startAt(0, "full");
+        full.bytes = 999;
         startAt(1, "open");
         assertThat(departures.keeps(full)).as("at an idle broker").isFalse();
 
-        departures.sent(1 << 20);
+        departures.sent(1 << 20, MILLISECONDS.toNanos(nowMs));
         assertThat(departures.keeps(full)).isTrue();
         runUntil(100);
         assertThat(departed).isEmpty();
@@ -240,14 +241,42 @@ class DeparturesTest {
     @Test
     void aFullBatchPassesPartitionsThatHang() {
         departures = departures(Duration.ofMinutes(1));
-        departures.sent(1 << 20);
+        departures.sent(1 << 20, MILLISECONDS.toNanos(nowMs));
         Batch full = startAt(0, "full");
+        full.bytes = 999;
         startAt(1, "open");
 
         assertThat(departures.keeps(full)).isTrue();
         runUntil(1_000);
 
         assertThat(departed).contains("full at 500");
+    }
+
+    @Test
+    void aBusyPartitionThatFillsTheWindowDelaysNoQuietOnes() {
+        departures.sent(1 << 20, 0);
+        startAt(0, "a");
+        startAt(1, "b");
+        runUntil(10);
+
+        assertThat(departed).containsExactly("a at 5", "b at 5");
+    }
+
+    @Test
+    void aFullBatchIsKeptForASecondAtMostAlthoughTheBrokerAnswers() {
+        departures.sent(1 << 20, 0);
+        Batch full = startAt(0, "full");
+        full.bytes = 999;
+        startAt(1, "open");
+        for (long ms = 100; ms < 1_000; ms += 100) {
+            runUntil(ms);
+            departures.sent(1 << 20, MILLISECONDS.toNanos(ms));
+            departures.answered(MILLISECONDS.toNanos(ms - 100));
+            assertThat(departures.keeps(full)).isTrue();
+        }
+        runUntil(1_000);
+
+        assertThat(departures.keeps(full)).isFalse();
     }
 
     @Test
