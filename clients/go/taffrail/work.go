@@ -189,7 +189,7 @@ func (w *worker) report(ctx context.Context, task *pb.Task, err error) {
 func (w *worker) receive(response *pb.WorkResponse) {
 	defer w.endOpening()
 	for _, task := range w.accept(response) {
-		w.client.logger.Warn("taffrail: a task is lost, as after the queue's timeout; its handler is told to end, and keeps its place until then",
+		w.client.logger.Warn("taffrail: a task is lost, as after a timeout or a late success; its handler is told to end, and keeps its place until then",
 			"queue", w.queue, "topic", task.GetTopic(), "partition", task.GetPartition(), "offset", task.GetRecord().GetOffset(), "attempt", task.GetAttempt())
 	}
 }

@@ -273,7 +273,7 @@ class Worker:
             self._changed.notify()
         for place in lost:
             LOG.warning(
-                "queue %s: attempt %d for %s is lost, as after the queue's timeout. "
+                "queue %s: attempt %d for %s is lost, as after a timeout or a late success. "
                 "Its handler is told to end, and keeps its place until then",
                 self._queue,
                 place.task.attempt,

@@ -35,12 +35,6 @@ import java.util.function.BooleanSupplier;
  * client's timer thread handles that stream. Thread-safe.
  */
 public final class ClusterMetadata {
-    /**
-     * Time to wait for a topic that the broker does not know. It may have been created through
-     * another broker a moment ago.
-     */
-    private static final Duration GRACE_FOR_NEW_TOPICS = Duration.ofSeconds(1);
-
     private static final Duration GRACE_FOR_NEW_PARTITIONS = Duration.ofSeconds(5);
 
     private static final long LEAST_NANOS_BETWEEN_DOUBTS = Duration.ofSeconds(2).toNanos();
@@ -63,6 +57,7 @@ public final class ClusterMetadata {
     // The fields below are used only on the timer thread.
     private final Set<String> watched = new TreeSet<>();
     private final Map<String, CompletableFuture<TopicInfo>> awaited = new HashMap<>();
+    private final MissingTopics missing = new MissingTopics();
     private final Set<String> denied = new HashSet<>();
     private final RetryDelays backoff = new RetryDelays();
     private Watch watch;
@@ -402,12 +397,13 @@ public final class ClusterMetadata {
     private void giveUpLater(String topic) {
         CompletableFuture<TopicInfo> awaitedNow = awaited.get(topic);
         if (awaitedNow != null) {
-            schedule(() -> giveUp(topic, awaitedNow), GRACE_FOR_NEW_TOPICS);
+            schedule(() -> giveUp(topic, awaitedNow), missing.graceFor(topic, System.nanoTime()));
         }
     }
 
     private void giveUp(String topic, CompletableFuture<TopicInfo> waiting) {
         if (awaited.remove(topic, waiting)) {
+            missing.onMiss(topic, System.nanoTime());
             waiting.completeExceptionally(
                     denied.contains(topic)
                             ? TaffrailException.of(

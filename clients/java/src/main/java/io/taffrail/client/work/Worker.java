@@ -247,11 +247,13 @@ public final class Worker implements TaskStream.Listener {
         long count = failureLog.add(1, System.nanoTime());
         if (count > 0) {
             LOG.warn(
-                    "queue {}: attempt {} for {} failed, the last of {} failed attempts: {}",
+                    "queue {}: attempt {} for {} failed{}: {}",
                     queue,
                     attempt,
                     record,
-                    count,
+                    count > 1
+                            ? ", as have " + (count - 1) + " other attempts since the last warning"
+                            : "",
                     why.toString(),
                     why);
         }
@@ -297,7 +299,7 @@ public final class Worker implements TaskStream.Listener {
         opened.complete(null);
         for (Place place : lost) {
             LOG.warn(
-                    "queue {}: attempt {} for {} is lost, as after the queue's timeout. Its handler is interrupted, and keeps its place until it ends",
+                    "queue {}: attempt {} for {} is lost, as after a timeout or a late success. Its handler is interrupted, and keeps its place until it ends",
                     queue,
                     place.task.getAttempt(),
                     place.name);
