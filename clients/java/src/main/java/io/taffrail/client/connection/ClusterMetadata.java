@@ -57,7 +57,7 @@ public final class ClusterMetadata {
     // The fields below are used only on the timer thread.
     private final Set<String> watched = new TreeSet<>();
     private final Map<String, CompletableFuture<TopicInfo>> awaited = new HashMap<>();
-    private final MissingTopics missing = new MissingTopics();
+    private final MissingTopics graces = new MissingTopics();
     private final Set<String> denied = new HashSet<>();
     private final RetryDelays backoff = new RetryDelays();
     private Watch watch;
@@ -397,13 +397,13 @@ public final class ClusterMetadata {
     private void giveUpLater(String topic) {
         CompletableFuture<TopicInfo> awaitedNow = awaited.get(topic);
         if (awaitedNow != null) {
-            schedule(() -> giveUp(topic, awaitedNow), missing.graceFor(topic, System.nanoTime()));
+            schedule(() -> giveUp(topic, awaitedNow), graces.graceFor(topic, System.nanoTime()));
         }
     }
 
     private void giveUp(String topic, CompletableFuture<TopicInfo> waiting) {
         if (awaited.remove(topic, waiting)) {
-            missing.onMiss(topic, System.nanoTime());
+            graces.onMiss(topic, System.nanoTime());
             waiting.completeExceptionally(
                     denied.contains(topic)
                             ? TaffrailException.of(
