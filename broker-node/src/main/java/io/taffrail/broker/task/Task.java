@@ -5,7 +5,7 @@ import io.taffrail.broker.task.StoredTask.State;
 import java.util.Optional;
 import java.util.Set;
 
-/** Open task. Only {@link TaskTable} changes it. */
+/** Open task. Only {@link TaskTable} and its {@link TaskLists} change it. */
 final class Task {
     /**
      * Estimate of its heap: 120 bytes, its grants, and entries in the indexes by offset, key and

@@ -76,8 +76,18 @@ final class TaskLists {
         return from.isEmpty() ? null : from.iterator().next();
     }
 
-    List<Task> sleeping() {
-        return List.copyOf(sleeping);
+    /** Called when the wall clock has been set back. */
+    void limitPauses(long wallMs) {
+        List.copyOf(sleeping).forEach(task -> limitPause(task, wallMs));
+    }
+
+    /** Keeps a clock that is behind the one that began a pause from making it longer (Q9). */
+    void limitPause(Task task, long wallMs) {
+        if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
+            remove(task); // before its time changes its place in the order
+            task.dueMs = wallMs + task.pauseMs;
+            place(task, wallMs);
+        }
     }
 
     List<Task> withheld() {

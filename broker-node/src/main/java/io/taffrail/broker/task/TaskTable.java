@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.SortedMap;
@@ -65,18 +66,9 @@ final class TaskTable {
         boolean wasSetBack = nowWallMs < wallMs;
         wallMs = nowWallMs;
         if (wasSetBack) {
-            lists.sleeping().forEach(this::limitPause);
+            lists.limitPauses(wallMs);
         }
         lists.wake(wallMs);
-    }
-
-    /** Keeps a clock that is behind the one that began a pause from making it longer (Q9). */
-    private void limitPause(Task task) {
-        if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
-            TaskLists.remove(task);
-            task.dueMs = wallMs + task.pauseMs;
-            list(task);
-        }
     }
 
     long wallMs() {
@@ -143,20 +135,8 @@ final class TaskTable {
         long keyHash = settings.ordered() ? record.keyHash() : 0;
         State state = record.defect().isPresent() ? State.DYING : State.WAITING;
         long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
-        Task task =
-                new Task(
-                        lane,
-                        new StoredTask(
-                                record.offset(),
-                                record.leaderEpoch(),
-                                keyHash,
-                                state,
-                                0,
-                                0,
-                                dueMs,
-                                0,
-                                Optional.empty(),
-                                Grant.NONE));
+        countCompacted(lane, record.offset());
+        Task task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
         record.defect().ifPresent(why -> explain(task, why));
         task.appendTimeMs = record.appendTimeMs();
         task.scheduledMs =
@@ -164,11 +144,6 @@ final class TaskTable {
                         ? record.dueMs()
                         : 0;
         newest = task;
-        lane.pages.add(task);
-        countCompacted(lane, record.offset());
-        lane.advance(record.next());
-        markChanged(lane);
-        link(task);
         if (dueMs == 0 && (task.before == null || hasSpareRoomFor(record))) {
             keep(task, record);
         }
@@ -179,26 +154,38 @@ final class TaskTable {
     /** Does the same for a reserved record that has not been read (Q17). */
     Task openUnread(Lane lane) {
         LogPosition cursor = lane.cursor().position();
-        int leaderEpoch = cursor.leaderEpoch().orElseThrow();
+        Task task =
+                addNew(
+                        lane,
+                        cursor.offset(),
+                        cursor.leaderEpoch().orElseThrow(),
+                        0,
+                        State.WAITING,
+                        0);
+        list(task);
+        return task;
+    }
+
+    /** Adds a task that has had no attempt, and moves the cursor past it. */
+    private Task addNew(Lane lane, long offset, int epoch, long keyHash, State state, long dueMs) {
         Task task =
                 new Task(
                         lane,
                         new StoredTask(
-                                cursor.offset(),
-                                leaderEpoch,
+                                offset,
+                                epoch,
+                                keyHash,
+                                state,
                                 0,
-                                State.WAITING,
                                 0,
-                                0,
-                                0,
+                                dueMs,
                                 0,
                                 Optional.empty(),
                                 Grant.NONE));
         lane.pages.add(task);
-        lane.advance(new LogPosition(cursor.offset() + 1, cursor.leaderEpoch()));
+        lane.advance(new LogPosition(offset + 1, OptionalInt.of(epoch)));
         markChanged(lane);
         link(task);
-        list(task);
         return task;
     }
 
@@ -222,7 +209,7 @@ final class TaskTable {
             attach(task, workers.missing(task.holder.orElseThrow(), nowMs), nowMs);
         }
         list(task);
-        limitPause(task);
+        lists.limitPause(task, wallMs);
         if (task.state == State.HELD && task.before != null) {
             release(task); // the log has only a part of the write, so the task was never sent (Q7)
         }
