@@ -139,14 +139,20 @@ public final class Monitor {
         return reading("group", id, () -> admin.describeGroup(id));
     }
 
-    /** Returns a warning for each partition that lost records before the group read them. */
+    /**
+     * Returns a warning for each partition that lost records before the group read them, by the
+     * latest answer of {@link #group}.
+     */
     public Reading<List<String>> expiredRecords(String groupId) {
         return reading(
                 "expired",
                 groupId,
                 () ->
-                        admin.describeGroup(groupId)
-                                .thenCompose(group -> ExpiredRecords.warnings(admin, group)));
+                        group(groupId)
+                                .state()
+                                .value()
+                                .map(group -> ExpiredRecords.warnings(admin, group))
+                                .orElseGet(() -> CompletableFuture.completedFuture(List.of())));
     }
 
     /** Returns the open transactions of a group, or of all groups if {@code groupId} is empty. */
