@@ -11,9 +11,13 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
+import io.taffrail.api.internal.v1.AskInTurnRequest;
+import io.taffrail.api.internal.v1.AskInTurnResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.CoordinatorRef;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
+import io.taffrail.api.internal.v1.ReadInTurnRequest;
+import io.taffrail.api.internal.v1.ReadInTurnResponse;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.BrokerDescription;
 import io.taffrail.api.v1.DeleteRecordsRequest;
@@ -60,8 +64,8 @@ public final class Forwarding {
     private final LeadershipWatch leaderships;
     private final ClusterView cluster;
     private final Executor executor;
-    private final CallsInTurn<AskCoordinatorRequest, AskCoordinatorResponse> queueQuestions;
-    private final CallsInTurn<ReadRequest, ReadResponse> queueReads;
+    private final CallsInTurn<AskInTurnRequest, AskInTurnResponse> queueQuestions;
+    private final CallsInTurn<ReadInTurnRequest, ReadInTurnResponse> queueReads;
     private final LongAdder writtenBytes = new LongAdder();
     private final LongAdder readBytes = new LongAdder();
 
@@ -186,10 +190,13 @@ public final class Forwarding {
         if (!mayAskInTurn()) {
             return read(asked, atMost, TraceContext.NONE, leader, leader.leaderAddress());
         }
-        CompletableFuture<ReadResponse> answer =
-                queueReads.ask(leader.leaderAddress(), direct(asked, leader), atMost);
+        ReadInTurnRequest request =
+                ReadInTurnRequest.newBuilder().setRequest(direct(asked, leader)).build();
+        CompletableFuture<ReadInTurnResponse> call =
+                queueReads.ask(leader.leaderAddress(), request, atMost);
+        CompletableFuture<ReadResponse> answer = call.thenApply(ReadInTurnResponse::getResponse);
         var unused = answer.thenAccept(this::count);
-        return outcome(answer, answer, leader);
+        return outcome(answer, call, leader);
     }
 
     private static ReadRequest direct(ReadRequest asked, Elsewhere leader) {
@@ -283,9 +290,12 @@ public final class Forwarding {
                 request.toBuilder().setCoordinator(coordinator(leader)).build();
         // Each task causes such requests, so a new call for each would be most of their cost.
         if ((request.getQueue().hasPoll() || request.getQueue().hasSettle()) && mayAskInTurn()) {
-            CompletableFuture<AskCoordinatorResponse> answer =
-                    queueQuestions.ask(leader.leaderAddress(), addressed, atMost);
-            return outcome(answer, answer, leader);
+            CompletableFuture<AskInTurnResponse> call =
+                    queueQuestions.ask(
+                            leader.leaderAddress(),
+                            AskInTurnRequest.newBuilder().setRequest(addressed).build(),
+                            atMost);
+            return outcome(call.thenApply(AskInTurnResponse::getResponse), call, leader);
         }
         return ask(CoordinatorServiceGrpc.getAskCoordinatorMethod(), addressed, atMost, leader);
     }
@@ -344,7 +354,7 @@ public final class Forwarding {
 
     /** Returns the outcome of an answer. Cancelling it cancels {@code call}. */
     private static <T> CompletableFuture<ForwardOutcome<T>> outcome(
-            CompletableFuture<T> answer, Future<T> call, Elsewhere leader) {
+            CompletableFuture<T> answer, Future<?> call, Elsewhere leader) {
         CompletableFuture<ForwardOutcome<T>> outcome =
                 answer.handle(
                         (response, thrown) ->

@@ -5,9 +5,13 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
+import io.taffrail.api.internal.v1.AskInTurnRequest;
+import io.taffrail.api.internal.v1.AskInTurnResponse;
 import io.taffrail.api.internal.v1.AttendRequest;
 import io.taffrail.api.internal.v1.AttendResponse;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
+import io.taffrail.api.internal.v1.ReadInTurnRequest;
+import io.taffrail.api.internal.v1.ReadInTurnResponse;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.connection.MethodDefinitions;
@@ -65,12 +69,12 @@ final class CoordinatorMethods {
                         attend(),
                         AnswersInTurn.of(
                                 CoordinatorServiceGrpc.getAskInTurnMethod(),
-                                this::ask,
+                                this::askInTurn,
                                 fallback,
                                 timer),
                         AnswersInTurn.of(
                                 CoordinatorServiceGrpc.getReadInTurnMethod(),
-                                reads,
+                                this::readInTurn,
                                 fallback,
                                 timer),
                         MethodDefinitions.unary(
@@ -85,6 +89,22 @@ final class CoordinatorMethods {
                             new ServerStream<>(call, fallback, timer);
                     return stream.serve(new AttendStream(partitions, coordinators, stream));
                 });
+    }
+
+    private CompletableFuture<AskInTurnResponse> askInTurn(AskInTurnRequest turn) {
+        return ask(turn.getRequest())
+                .thenApply(
+                        response -> AskInTurnResponse.newBuilder().setResponse(response).build());
+    }
+
+    /** Reads once. Cancelling the future ends the read's wait for records. */
+    private CompletableFuture<ReadInTurnResponse> readInTurn(ReadInTurnRequest turn) {
+        CompletableFuture<ReadResponse> read = reads.apply(turn.getRequest());
+        CompletableFuture<ReadInTurnResponse> answer =
+                read.thenApply(
+                        response -> ReadInTurnResponse.newBuilder().setResponse(response).build());
+        var unused = answer.whenComplete((response, thrown) -> read.cancel(false));
+        return answer;
     }
 
     private CompletableFuture<AskCoordinatorResponse> ask(AskCoordinatorRequest request) {
