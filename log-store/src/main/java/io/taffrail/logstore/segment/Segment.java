@@ -16,7 +16,6 @@ import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -40,6 +39,7 @@ public final class Segment {
     private final SegmentContext context;
     private final long baseOffset;
     private final Path path;
+    private final SegmentFile file;
 
     private volatile SegmentSummary summary;
     private final AtomicInteger generation = new AtomicInteger();
@@ -48,19 +48,11 @@ public final class Segment {
     private volatile SegmentIndexes activeIndexes; // null once closed
     private volatile SoftReference<SegmentIndexes> closedIndexes = new SoftReference<>(null);
 
-    /** Guards the five fields below, which describe how the file is held open. */
-    private final Object handle = new Object();
-
-    private LogFile file;
-    private final List<LogFile> superseded = new ArrayList<>(); // may still have readers
-    private int users;
-    private boolean heldForAppends; // the active segment itself counts as a user
-    private boolean retired;
-
     private Segment(SegmentContext context, long baseOffset, SegmentSummary summary) {
         this.context = context;
         this.baseOffset = baseOffset;
         this.path = context.file(baseOffset, SegmentContext.LOG_SUFFIX);
+        this.file = new SegmentFile(context.files(), path);
         this.summary = summary;
     }
 
@@ -111,28 +103,8 @@ public final class Segment {
     }
 
     private void activate(SegmentIndexes indexes, OpenMode mode) throws IOException {
-        var unused = fileForAppends(mode);
+        var unused = file.forAppends(mode);
         activeIndexes = indexes;
-    }
-
-    /** Returns the file open for writing. Opens it again if {@link #rest} has released it. */
-    private LogFile fileForAppends(OpenMode mode) throws IOException {
-        synchronized (handle) {
-            if (heldForAppends) {
-                return file;
-            }
-        }
-        // Without the lock, which an event loop takes to send a slice.
-        LogFile opened = context.files().open(path, mode);
-        synchronized (handle) {
-            if (file != null) {
-                superseded.add(file);
-            }
-            file = opened;
-            users++;
-            heldForAppends = true;
-            return opened;
-        }
     }
 
     /**
@@ -141,14 +113,7 @@ public final class Segment {
      * that time.
      */
     public void rest() {
-        boolean held;
-        synchronized (handle) {
-            held = heldForAppends;
-            heldForAppends = false;
-        }
-        if (held) {
-            release();
-        }
+        file.endAppends();
     }
 
     public long baseOffset() {
@@ -194,7 +159,7 @@ public final class Segment {
      */
     public void append(ByteBuffer[] bytes, List<EntryHeader> headers) throws IOException {
         SegmentSummary next = summary;
-        fileForAppends(OpenMode.READ_WRITE).write(next.logBytes(), bytes);
+        file.forAppends(OpenMode.READ_WRITE).write(next.logBytes(), bytes);
         for (EntryHeader header : headers) {
             activeIndexes.add(header.buffer, header.at, baseOffset, next);
             next =
@@ -211,7 +176,7 @@ public final class Segment {
     /** Removes what a write left after the last entry when the disk was full. */
     public void discardUnfinishedWrite() throws IOException {
         discardedWrite = true;
-        fileForAppends(OpenMode.READ_WRITE).truncate(summary.logBytes());
+        file.forAppends(OpenMode.READ_WRITE).truncate(summary.logBytes());
     }
 
     /** Returns whether the file may need an fsync although all its entries have had one. */
@@ -221,11 +186,7 @@ public final class Segment {
 
     /** Forces everything that was written. The segment must be active or acquired by the caller. */
     public void force() throws IOException {
-        LogFile open;
-        synchronized (handle) {
-            open = file;
-        }
-        open.force();
+        file.current().force();
     }
 
     /** Writes the indexes and closes the segment. It takes no more appends. */
@@ -330,24 +291,16 @@ public final class Segment {
     public void truncateTo(SegmentSummary prefix) throws IOException {
         long position = prefix.logBytes();
         SegmentIndexes indexes = activeIndexes;
-        LogFile open = fileForAppends(OpenMode.READ_WRITE);
+        LogFile open = file.forAppends(OpenMode.READ_WRITE);
         summary = prefix;
         indexes.truncateTo(position);
         generation.incrementAndGet(); // first, so that no reader sends what it lends after this
         if (position < lentBytes.get() && PrefixCopy.replace(context, path, open, position)) {
             lentBytes.set(0);
-            useReplacedFile();
+            file.onReplaced();
         } else {
             open.truncate(position);
             open.force();
-        }
-    }
-
-    private void useReplacedFile() throws IOException {
-        LogFile opened = context.files().open(path, OpenMode.READ_WRITE);
-        synchronized (handle) {
-            superseded.add(file);
-            file = opened;
         }
     }
 
@@ -407,45 +360,19 @@ public final class Segment {
      * must then read the list of segments again.
      */
     public boolean acquire() throws IOException {
-        synchronized (handle) {
-            if (file == null) {
-                if (retired) {
-                    return false;
-                }
-                file = context.files().open(path, OpenMode.READ);
-            }
-            users++;
-            return true;
-        }
+        return file.acquire();
     }
 
     /**
      * Does the same as {@link #release} unless that would close the file. Returns whether it did.
      */
     public boolean releaseUnlessLast() {
-        synchronized (handle) {
-            if (users <= 1) {
-                return false;
-            }
-            users--;
-            return true;
-        }
+        return file.releaseUnlessLast();
     }
 
     /** Releases the file after {@link #acquire}. */
     public void release() {
-        List<LogFile> unused = List.of();
-        synchronized (handle) {
-            check(users > 0, "%s was released more often than acquired", path);
-            users--;
-            if (users == 0) {
-                superseded.add(file);
-                unused = List.copyOf(superseded);
-                superseded.clear();
-                file = null;
-            }
-        }
-        unused.forEach(Segment::closeQuietly);
+        file.release();
     }
 
     /**
@@ -453,9 +380,7 @@ public final class Segment {
      * that, {@link #acquire} returns false. Must be called before the file is deleted or replaced.
      */
     public void retire() {
-        synchronized (handle) {
-            retired = true;
-        }
+        file.retire();
         abandon();
     }
 
@@ -479,9 +404,7 @@ public final class Segment {
 
     /** Returns the open file. The caller must have acquired the segment. */
     public LogFile file() {
-        synchronized (handle) {
-            return file;
-        }
+        return file.current();
     }
 
     /**
@@ -768,13 +691,5 @@ public final class Segment {
             }
         }
         return rebuilt;
-    }
-
-    private static void closeQuietly(LogFile file) {
-        try {
-            file.close();
-        } catch (IOException e) {
-            // Everything that must be durable was forced before, so a failed close loses nothing.
-        }
     }
 }
