@@ -106,7 +106,7 @@ public final class ConnectionLifetimes extends ServerTransportFilter {
                         + " new one");
     }
 
-    private static LogFailure shuttingDown() {
+    static LogFailure shuttingDown() {
         return LogFailure.of(LogError.SHUTTING_DOWN, "this broker is stopping");
     }
 }

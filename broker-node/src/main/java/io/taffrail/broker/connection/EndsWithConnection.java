@@ -1,23 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.connection;
 
-import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
-import io.grpc.Status;
-import io.grpc.StatusRuntimeException;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.Subscription;
-import io.taffrail.model.LogFailure;
 
 /**
  * Interceptor for services that do not use a {@link StreamLifetime} themselves, such as health
  * watches. It ends their calls with the lifetime, because they would keep an old connection or a
- * stopping server open. Another thread than the service's may end a call, so the methods that send
- * are synchronized.
+ * stopping server open.
  */
 public final class EndsWithConnection implements ServerInterceptor {
     private final boolean outlivesAge;
@@ -47,44 +41,6 @@ public final class EndsWithConnection implements ServerInterceptor {
         Subscription subscription =
                 outlivesAge ? lifetime.whenStopping(endable::end) : lifetime.whenOver(endable::end);
         return new Unsubscribing<>(next.startCall(endable, headers), subscription);
-    }
-
-    private static final class EndableCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-        private boolean closed;
-
-        EndableCall(ServerCall<Q, R> call) {
-            super(call);
-        }
-
-        synchronized void end(LogFailure why) {
-            if (!closed) {
-                closed = true;
-                StatusRuntimeException status = StatusTranslator.toException(why);
-                super.close(status.getStatus(), status.getTrailers());
-            }
-        }
-
-        @Override
-        public synchronized void sendHeaders(Metadata headers) {
-            if (!closed) {
-                super.sendHeaders(headers);
-            }
-        }
-
-        @Override
-        public synchronized void sendMessage(R message) {
-            if (!closed) {
-                super.sendMessage(message);
-            }
-        }
-
-        @Override
-        public synchronized void close(Status status, Metadata trailers) {
-            if (!closed) {
-                closed = true;
-                super.close(status, trailers);
-            }
-        }
     }
 
     private static final class Unsubscribing<Q> extends SimpleForwardingServerCallListener<Q> {

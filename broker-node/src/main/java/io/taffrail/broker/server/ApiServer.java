@@ -27,6 +27,7 @@ import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.connection.ConnectionLimit;
 import io.taffrail.broker.connection.EndsWithConnection;
+import io.taffrail.broker.connection.OpenCalls;
 import io.taffrail.broker.connection.ProxiedCalls;
 import io.taffrail.broker.connection.Redirects;
 import io.taffrail.broker.connection.SilenceLimit;
@@ -56,6 +57,10 @@ public final class ApiServer implements AutoCloseable {
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
     private static final Duration PING_TIMEOUT = MAX_SILENCE; // so SilenceLimit comes first
     private static final Duration PERMITTED_PING_INTERVAL = Duration.ofSeconds(10);
+
+    /** Time at a stop for repeatable calls to end, and for clients to take their last answers. */
+    private static final Duration STOP_STEP = Duration.ofSeconds(1);
+
     private static final Duration FORCED_STOP = Duration.ofSeconds(2);
     private static final Duration HANDSHAKE = Duration.ofSeconds(10);
     private static final int MAX_HEADER_BYTES =
@@ -75,6 +80,7 @@ public final class ApiServer implements AutoCloseable {
     private final EventLoops eventLoops = EventLoops.start();
     private final ClientMemory memory;
     private final PendingCalls pending;
+    private final OpenCalls openCalls = new OpenCalls();
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
     private final ReceiveBuffers buffers;
@@ -129,6 +135,7 @@ public final class ApiServer implements AutoCloseable {
         ResetLimit resets = new ResetLimit(limits.maxStreamsPerConnection(), Clock.SYSTEM);
         builder.addTransportFilter(resets).intercept(resets);
         builder.intercept(new ProxiedCalls(limits.proxies(), limits.maxConnectionsPerAddress()));
+        builder.intercept(openCalls);
         // Added last, so it runs first and also counts the answers of the other interceptor.
         builder.intercept(counting);
         this.server = builder.build();
@@ -300,8 +307,9 @@ public final class ApiServer implements AutoCloseable {
 
     /**
      * Stops the server. It accepts no more connections and calls, ends streams with SHUTTING_DOWN,
-     * and waits for the other calls. Calls that are still open after {@link ApiLimits#stopGrace}
-     * are cancelled. Blocks until then. May be called twice.
+     * and waits for the other calls, but only briefly for those that clients can repeat. Calls that
+     * are still open after {@link ApiLimits#stopGrace} are cancelled. Blocks until then. May be
+     * called twice.
      */
     @Override
     public void close() {
@@ -311,10 +319,7 @@ public final class ApiServer implements AutoCloseable {
         server.shutdown(); // first, so that clients cannot open ended streams here again
         lifetimes.stop();
         try {
-            if (!server.awaitTermination(limits.stopGrace().toMillis(), TimeUnit.MILLISECONDS)) {
-                LOG.warn(
-                        "stopping: cutting {} connections whose calls have not ended, or whose clients do not answer, after api.stop.grace.ms",
-                        connections.open());
+            if (!awaitCallsAndClients()) {
                 server.shutdownNow();
                 server.awaitTermination(FORCED_STOP.toMillis(), TimeUnit.MILLISECONDS);
             }
@@ -324,5 +329,31 @@ public final class ApiServer implements AutoCloseable {
         } finally {
             eventLoops.close();
         }
+    }
+
+    /** Returns whether all connections have closed. A paused client never closes its own. */
+    private boolean awaitCallsAndClients() throws InterruptedException {
+        boolean hadCalls = true; // at the start of the step
+        for (long leftMs = limits.stopGrace().toMillis();
+                hadCalls && leftMs > 0;
+                leftMs -= STOP_STEP.toMillis()) {
+            hadCalls = openCalls.count() > 0;
+            if (server.awaitTermination(
+                    Math.min(leftMs, STOP_STEP.toMillis()), TimeUnit.MILLISECONDS)) {
+                return true;
+            }
+            openCalls.endRepeatable();
+        }
+        if (openCalls.count() > 0) {
+            LOG.warn(
+                    "stopping: cancelling {} calls that have not ended within api.stop.grace.ms, such as {}",
+                    openCalls.count(),
+                    openCalls.examples());
+        } else if (connections.open() > 0) {
+            LOG.info(
+                    "stopping: closing {} connections without calls, whose clients do not answer",
+                    connections.open());
+        }
+        return false;
     }
 }

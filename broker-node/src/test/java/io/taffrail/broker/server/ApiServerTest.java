@@ -3,6 +3,7 @@ package io.taffrail.broker.server;
 
 import static io.grpc.health.v1.HealthCheckResponse.ServingStatus.NOT_SERVING;
 import static io.grpc.health.v1.HealthCheckResponse.ServingStatus.SERVING;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,14 +26,19 @@ import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.AdministerResponse;
 import io.taffrail.api.internal.v1.MetadataServiceGrpc;
 import io.taffrail.api.internal.v1.WatchMetadataRequest;
 import io.taffrail.api.internal.v1.WatchMetadataResponse;
 import io.taffrail.api.transport.TrustedProxies;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.DeleteTopicRequest;
+import io.taffrail.api.v1.DeleteTopicResponse;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
+import io.taffrail.api.v1.DescribeQuorumRequest;
+import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
@@ -50,10 +56,13 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -236,13 +245,62 @@ class ApiServerTest {
         try (ApiFixture api = new ApiFixture(IMAGE, limits, List.of())) {
             var answer =
                     AdminServiceGrpc.newFutureStub(api.channel())
-                            .describeQuorum(
-                                    io.taffrail.api.v1.DescribeQuorumRequest.getDefaultInstance());
+                            .describeQuorum(DescribeQuorumRequest.getDefaultInstance());
             Eventually.until("connected", () -> api.server.openConnections() > 0);
 
             api.server.close();
 
             assertThatThrownBy(() -> answer.get(60, TimeUnit.SECONDS)).isNotNull();
+        }
+    }
+
+    @Test
+    void aStoppingServerEndsAWaitingQueryAndAwaitsAChange() throws Exception {
+        ApiLimits limits = limits(10, Duration.ofHours(1), Duration.ofHours(1));
+        try (ApiFixture api = new ApiFixture(IMAGE, limits, List.of())) {
+            CountDownLatch waiting = new CountDownLatch(2);
+            CompletableFuture<AdministerResponse> decided = new CompletableFuture<>();
+            api.controller.onDescribeQuorum(
+                    () -> {
+                        waiting.countDown();
+                        return new CompletableFuture<>();
+                    });
+            api.controller.onAdminister(
+                    request -> {
+                        waiting.countDown();
+                        return decided;
+                    });
+            RecordingObserver<DescribeQuorumResponse> query = new RecordingObserver<>();
+            RecordingObserver<DeleteTopicResponse> change = new RecordingObserver<>();
+            var admin = AdminServiceGrpc.newStub(api.channel());
+            admin.describeQuorum(DescribeQuorumRequest.getDefaultInstance(), query);
+            admin.deleteTopic(DeleteTopicRequest.newBuilder().setTopic("orders").build(), change);
+            waiting.await();
+
+            CompletableFuture<Void> stopped = CompletableFuture.runAsync(api.server::close);
+
+            assertThat(query.failure().error()).isEqualTo(LogError.SHUTTING_DOWN);
+            decided.completeExceptionally(
+                    StatusTranslator.toException(LogFailure.of(LogError.UNKNOWN_TOPIC, "gone")));
+            assertThat(change.failure().error()).isEqualTo(LogError.UNKNOWN_TOPIC);
+            stopped.get();
+        }
+    }
+
+    @Test
+    void aStoppingServerDoesNotWaitForASilentClientWithoutCalls() throws Exception {
+        ApiLimits limits = limits(10, Duration.ofHours(1), Duration.ofHours(1));
+        try (ApiFixture api = new ApiFixture(IMAGE, limits, List.of());
+                Socket paused =
+                        new Socket(ApiFixture.LOOPBACK.host(), api.server.address().port())) {
+            String emptySettings = "\0\0\0\4\0\0\0\0\0";
+            paused.getOutputStream()
+                    .write(("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + emptySettings).getBytes(US_ASCII));
+            assertThat(paused.getInputStream().read()).isNotNegative();
+
+            assertThat(CompletableFuture.runAsync(api.server::close))
+                    .as("gRPC waits 10 s for the answer to its last ping")
+                    .succeedsWithin(Duration.ofSeconds(9));
         }
     }
 
