@@ -226,8 +226,12 @@ final class RecordStreams {
                     "status",
                     visit.query().raw("q").isEmpty()
                             ? "%s of %s".formatted(Format.count(sent.size()), all)
-                            : "Searched %s of %s, found %d"
-                                    .formatted(Format.count(scan.scanned()), all, sent.size()));
+                            : "Searched %s of %s, found %s%d"
+                                    .formatted(
+                                            Format.count(scan.scanned()),
+                                            all,
+                                            scan.hasFurtherMatches() ? "more than " : "",
+                                            sent.size()));
             reportedNanos = System.nanoTime();
         }
     }

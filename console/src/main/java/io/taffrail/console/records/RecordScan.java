@@ -169,6 +169,11 @@ public final class RecordScan {
         return hits.stream().map(Hit::row).toList();
     }
 
+    /** Returns whether the records that were read have more matches than {@link #rows}. */
+    public boolean hasFurtherMatches() {
+        return lanes.values().stream().anyMatch(lane -> lane.firstDroppedStep != Long.MAX_VALUE);
+    }
+
     /** Returns for each partition the offsets that a following page has to search. */
     public List<Range> rest() {
         return lanes.values().stream().map(this::rest).toList();

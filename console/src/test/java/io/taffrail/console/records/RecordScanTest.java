@@ -157,4 +157,16 @@ class RecordScanTest {
                                                         .test(record)))
                 .containsExactly("one all", "one key", "two headers", "three all");
     }
+
+    @Test
+    void knowsOfMatchesThatDoNotFitThePage() throws IOException {
+        for (int i = 0; i < 4; i++) {
+            append(i % 2, 0, i, "hit");
+        }
+
+        for (boolean backwards : List.of(true, false)) {
+            assertThat(scan(all(), "hit", backwards, 3).hasFurtherMatches()).isTrue();
+            assertThat(scan(all(), "hit", backwards, 4).hasFurtherMatches()).isFalse();
+        }
+    }
 }
