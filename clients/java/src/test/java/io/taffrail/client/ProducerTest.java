@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
+import io.taffrail.client.connection.Outputs;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Compression;
@@ -405,6 +406,30 @@ class ProducerTest {
         producer.flush();
 
         assertThat(sent.get(29).join().offset()).hasValue(29);
+    }
+
+    @Test
+    void aCommitEndsTheLingeringButLetsABatchGrowBehindABacklog() {
+        cluster.createTopic("t", 2);
+        cluster.broker(0).misdeeds().holdsAnswers = true;
+        Producer producer = client.newProducer(QUICK.withLinger(Duration.ofHours(1)));
+        Outputs.Source outputs = (Outputs.Source) producer;
+        for (int count : List.of(1, 2, 3, 4, 5)) {
+            producer.send(record(count));
+            assertThat(outputs.settled()).isNotDone();
+            Conditions.await("it is sent", () -> cluster.partition("t", 0).entryCount() == count);
+        }
+
+        producer.send(record(6));
+        for (int count : List.of(1, 2)) { // the second follows all that the first commit has sent
+            producer.send(record(0).withPartition(1));
+            assertThat(outputs.settled()).isNotDone();
+            Conditions.await("it is sent", () -> cluster.partition("t", 1).entryCount() == count);
+        }
+
+        assertThat(cluster.partition("t", 0).entryCount()).isEqualTo(5);
+        assertThatThrownBy(() -> producer.close(Duration.ZERO))
+                .isInstanceOf(TaffrailException.class);
     }
 
     @Test

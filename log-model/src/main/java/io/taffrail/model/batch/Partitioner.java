@@ -12,15 +12,19 @@ public final class Partitioner {
     private Partitioner() {}
 
     public static int partitionOf(byte[] key, int partitions) {
-        return partitionOf(ByteBuffer.wrap(key), partitions);
+        return ofHash(Murmur2.hash(key), partitions);
     }
 
     /** Returns the partition for the key between position and limit, which stay unchanged. */
     public static int partitionOf(ByteBuffer key, int partitions) {
+        return ofHash(Murmur2.hash(key), partitions);
+    }
+
+    private static int ofHash(int hash, int partitions) {
         if (partitions <= 0) {
             throw new IllegalArgumentException(
                     "partitions is " + partitions + ": allowed is 1 and above");
         }
-        return (Murmur2.hash(key) & Integer.MAX_VALUE) % partitions; // abs fails for MIN_VALUE
+        return (hash & Integer.MAX_VALUE) % partitions; // abs fails for MIN_VALUE
     }
 }

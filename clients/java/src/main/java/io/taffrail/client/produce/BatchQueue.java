@@ -52,7 +52,7 @@ final class BatchQueue {
     private final Deque<ProducerBatch> full = new ArrayDeque<>();
     private ProducerBatch open;
     private boolean isAwaited;
-    private int lastBytes; // of the batch before the open one
+    private int lastBytes; // of the latest batches
 
     /**
      * @param builders returns a builder, given the size of the last batch
@@ -154,7 +154,8 @@ final class BatchQueue {
             transactionResults.add(open.done());
         }
         sealedRecords += open.recordCount();
-        lastBytes = open.payloadBytes();
+        // In a backlog, a small rest often follows a full batch.
+        lastBytes = Math.max(open.payloadBytes(), lastBytes / 2);
         full.add(open);
         open = null;
     }

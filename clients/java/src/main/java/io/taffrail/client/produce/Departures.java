@@ -145,13 +145,13 @@ final class Departures {
     }
 
     /**
-     * Ends the lingering of the batches that could not grow, because the buffer was full at this
-     * time.
+     * Ends the lingering of the batches that were started by this time, because the buffer is full
+     * or a commit waits for them.
      */
-    void hurry(long fullNanos) {
-        hurriedNanos = OptionalLong.of(fullNanos);
+    void hurry(long nanos) {
+        hurriedNanos = OptionalLong.of(nanos);
         if (!isHeld() || unanswered.size() < PORTIONS) {
-            lookAt(fullNanos);
+            lookAt(nanos);
         }
     }
 

@@ -406,9 +406,7 @@ final class PartitionWriter implements Departures.Partition {
                         });
     }
 
-    /** Ends the lingering of all batches, and adds them to the collection of those to wait for. */
-    void seal(Collection<ProducerBatch> unfinished) {
-        queue.seal();
+    void addBatchesTo(Collection<ProducerBatch> unfinished) {
         pipeline.addTo(unfinished);
     }
 

@@ -116,8 +116,8 @@ final class ProduceStream {
                         failure -> turn.execute(() -> onEnd(failure)));
     }
 
-    void hurry(long fullNanos) {
-        departures.hurry(fullNanos);
+    void hurry(long nanos) {
+        departures.hurry(nanos);
     }
 
     boolean hasEnded() {

@@ -435,25 +435,42 @@ public final class StreamingProducer implements Producer, Outputs.Source {
 
     /** Sends all waiting records. Completes when they are done, with those that failed. */
     CompletableFuture<Optional<FailedRecords>> flushed() {
-        CompletableFuture<Optional<FailedRecords>> flushed = new CompletableFuture<>();
-        Runnable flush =
-                () -> {
-                    List<ProducerBatch> unfinished = new ArrayList<>();
-                    writers.values().forEach(writer -> writer.seal(unfinished));
-                    var unused =
-                            FailedRecords.sum(List.of(FailedRecords.of(unfinished), backlog.done()))
-                                    .thenAccept(flushed::complete);
-                    writers.values().forEach(PartitionWriter::pump);
-                };
-        return turn.execute(flush) ? flushed : CompletableFuture.completedFuture(Optional.empty());
+        return whenPresentAreDone(this::sendAll);
     }
 
+    /**
+     * Runs {@code send} on the producer's thread, and waits for the batches that exist before it.
+     */
+    private CompletableFuture<Optional<FailedRecords>> whenPresentAreDone(Runnable send) {
+        CompletableFuture<Optional<FailedRecords>> done = new CompletableFuture<>();
+        Runnable begin =
+                () -> {
+                    List<ProducerBatch> unfinished = new ArrayList<>();
+                    writers.values().forEach(writer -> writer.addBatchesTo(unfinished));
+                    var unused =
+                            FailedRecords.sum(List.of(FailedRecords.of(unfinished), backlog.done()))
+                                    .thenAccept(done::complete);
+                    send.run();
+                };
+        return turn.execute(begin) ? done : CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    /**
+     * Ends the lingering, but lets a backlog leave in its turns. A flush at each commit would halve
+     * its batches.
+     */
     @Override
     public CompletableFuture<?> settled() {
         // Records free their memory before their futures fail, so only the thread knows then.
         return budget.isUnused() && !outcomes.hasAnyFailed()
                 ? CompletableFuture.completedFuture(null)
-                : flushed();
+                : whenPresentAreDone(this::hurryAll);
+    }
+
+    private void hurryAll() {
+        writers.values()
+                .forEach(PartitionWriter::pump); // a sender may not have reported its batch yet
+        context.streams().hurry();
     }
 
     @Override
