@@ -60,7 +60,7 @@ final class LogReads {
             @Override
             public ReadOutcome of(LogSlice slice, AbortedRanges aborted, ReadPlan plan)
                     throws IOException {
-                ByteBuf entries = HEAP.take(slice);
+                ByteBuf entries = source.take(slice);
                 try {
                     return of(entries.nioBuffer(), aborted, plan);
                 } finally {

@@ -311,10 +311,8 @@ final class CoordinatedQueues implements QueueCoordinator {
             return false;
         }
         Moment now = now();
-        for (String name : touched) {
-            queues.find(name).ifPresent(queue -> proceed(name, queue, now));
-        }
-        touched.clear();
+        touched.removeIf(
+                name -> queues.find(name).map(queue -> proceed(name, queue, now)).orElse(true));
         if (!rounds.mayBegin()) {
             return false;
         }
@@ -328,8 +326,16 @@ final class CoordinatedQueues implements QueueCoordinator {
         return true;
     }
 
-    private void proceed(String name, TaskQueue queue, Moment now) {
-        queue.deal(now).forEach(delivery -> deliver(name, delivery));
+    /**
+     * Gives a queue its turn. Returns false if it needs another before the next round. A backlog is
+     * dealt only then, because its deliveries wait for that round anyway, and so become fewer and
+     * larger.
+     */
+    private boolean proceed(String name, TaskQueue queue, Moment now) {
+        boolean deals = !(rounds.isInProgress() && queue.hasBacklog());
+        if (deals) {
+            queue.deal(now).forEach(delivery -> deliver(name, delivery));
+        }
         List<DeadLetter> letters = queue.takeDeadLetters();
         if (!letters.isEmpty()) {
             rounds.afterCommit(
@@ -339,6 +345,7 @@ final class CoordinatedQueues implements QueueCoordinator {
         if (unsentBytes == 0 || environment.transit().hasRoomForDeliveries()) {
             queue.takeReads(now).forEach(read -> reads.begin(name, queue, read));
         }
+        return deals;
     }
 
     private void deliver(String name, Delivery delivery) {

@@ -86,6 +86,10 @@ final class QueueRounds {
         return isPostponed || !ofNext.isEmpty();
     }
 
+    boolean isInProgress() {
+        return begunMs.isPresent();
+    }
+
     boolean hasUnwritten() {
         return !unwritten.isEmpty();
     }
@@ -102,7 +106,7 @@ final class QueueRounds {
                             gathersUntilMs - nowMs,
                             TimeUnit.MILLISECONDS);
         }
-        isPostponed = gathers || begunMs.isPresent();
+        isPostponed = gathers || isInProgress();
         return !isPostponed;
     }
 

@@ -66,6 +66,10 @@ final class Feeding {
 
     // New tasks
 
+    boolean hasBacklog() {
+        return stocked.stream().anyMatch(supply -> supply.size() > Pages.TASKS);
+    }
+
     /** Opens one task, in the next lane that has a record and a place for it. Returns if it did. */
     boolean openNext() {
         for (Supply supply : stocked) {
@@ -188,7 +192,7 @@ final class Feeding {
     }
 
     private boolean readsOn(Supply supply) {
-        return supply.needsMore()
+        return supply.needsMore(supplies.size())
                 && !isBlocked(supply, supply.delayedAppendMs.orElse(0))
                 && (memory.hasRoomFor(1) || (stocked.isEmpty() && table.readyCount() == 0));
     }

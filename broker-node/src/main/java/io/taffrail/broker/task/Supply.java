@@ -13,6 +13,9 @@ final class Supply {
     /** Size of the records in memory from which the next read waits. */
     private static final long AHEAD_BYTES = 1 << 20;
 
+    /** The same while memory is plentiful. A larger stock makes fewer and larger deliveries. */
+    private static final long FAR_AHEAD_BYTES = 4 << 20;
+
     /**
      * Open task whose record was not where it had been.
      *
@@ -51,13 +54,21 @@ final class Supply {
         return ahead.peekFirst();
     }
 
+    /** Returns the number of records in memory. */
+    int size() {
+        return ahead.size();
+    }
+
     /** Returns the position of the next read. */
     LogPosition end() {
         return end;
     }
 
-    boolean needsMore() {
-        return aheadBytes < AHEAD_BYTES && end.offset() < lane.limit();
+    /** Returns whether to read on. Leaves room for a read of each of so many lanes. */
+    boolean needsMore(int lanes) {
+        boolean isPlentiful = memory.hasRoomFor(2 * AHEAD_BYTES * lanes);
+        return aheadBytes < (isPlentiful ? FAR_AHEAD_BYTES : AHEAD_BYTES)
+                && end.offset() < lane.limit();
     }
 
     void add(TaskRecord record) {

@@ -175,6 +175,11 @@ public final class TaskQueue {
 
     // Records
 
+    /** Returns whether many unread records are in memory. */
+    public boolean hasBacklog() {
+        return feeding.hasBacklog();
+    }
+
     /** Returns the reads that must begin now. */
     public List<Read> takeReads(Moment now) {
         return feeding.takeReads(now.ms());
