@@ -21,6 +21,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.apache.kafka.common.compress.GzipCompression;
+import org.apache.kafka.common.compress.ZstdCompression;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
@@ -358,8 +360,13 @@ final class OutgoingRecords implements Reads.Converter {
         return empty.flip();
     }
 
+    /** Returns the codec at its fastest usual level, because it runs again for each reader. */
     private static org.apache.kafka.common.compress.Compression kafkaCodec(CompressionType type) {
-        return org.apache.kafka.common.compress.Compression.of(type).build();
+        return switch (type) {
+            case ZSTD -> new ZstdCompression.Builder().level(1).build();
+            case GZIP -> new GzipCompression.Builder().level(1).build();
+            default -> org.apache.kafka.common.compress.Compression.of(type).build();
+        };
     }
 
     private static RefusedException tooLarge(String why) {
