@@ -338,7 +338,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
 
     private boolean take(ReadOutcome outcome, ByteBudget.Charge charge) {
         if (outcome instanceof ReadOutcome.Content content) {
-            content.entries().ifPresent(entries -> reads.found(entries.readableBytes()));
+            content.entries().ifPresent(reads::onSent);
             send(content, charge);
             return true;
         }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import io.netty.buffer.ByteBuf;
 import io.taffrail.broker.stream.ByteBudget;
 import io.taffrail.broker.stream.ReadSize;
+import io.taffrail.broker.stream.ZeroCopy;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -14,12 +16,15 @@ import java.util.concurrent.TimeUnit;
  * memory, how many bytes to read, and whether to wait for more. Belongs to the stream's thread.
  */
 final class SlotReads {
+    private static final int USUAL_BATCH_BYTES = 256 << 10;
+
     private final FetchParts parts;
     private final FetchTerms terms;
     private final Credit credit;
 
     private final ReadSize size = new ReadSize();
     private boolean reencodes; // since an entry had a codec that the client lacks
+    private boolean wasFromFile; // the last response
     private boolean atTail;
     private long atTailNanos;
     private Future<?> holding; // null unless a response waits for min_bytes
@@ -84,6 +89,12 @@ final class SlotReads {
         size.found(bytes);
     }
 
+    /** Called with the entries of a response. */
+    void onSent(ByteBuf entries) {
+        found(entries.readableBytes());
+        wasFromFile = ZeroCopy.isInFile(entries);
+    }
+
     /** Returns the maximum size of the next response. */
     int wantedBytes() {
         int contentBytes = ReadPlan.maxContentBytes(terms.maxMessageBytes());
@@ -91,7 +102,10 @@ final class SlotReads {
         if (isUnchanged() && parts.pump().isCrowded()) {
             responseBytes = Math.min(responseBytes, Math.max(size.modestBytes(), terms.minBytes()));
         }
-        return (int) Math.min(responseBytes, credit.bytes());
+        // One batch may exceed the credit (see Credit). In its file, it costs nothing to look for
+        // it.
+        long excessBytes = wasFromFile ? USUAL_BATCH_BYTES : 0;
+        return (int) (Math.min(responseBytes - excessBytes, credit.bytes()) + excessBytes);
     }
 
     ReadPlan plan(ReadableLog log, long nextOffset, int maxBytes) {

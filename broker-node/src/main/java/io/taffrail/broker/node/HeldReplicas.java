@@ -23,6 +23,7 @@ import io.taffrail.broker.replication.stream.LeaderChannels;
 import io.taffrail.broker.replication.stream.ReplicaFetchers;
 import io.taffrail.broker.storage.DataDirectory;
 import io.taffrail.broker.stream.BatchingExecutor;
+import io.taffrail.broker.stream.HandOvers;
 import io.taffrail.broker.stream.ReceiveBuffers;
 import io.taffrail.broker.tier.BrokerTiers;
 import io.taffrail.broker.tier.TierEnvironment;
@@ -136,7 +137,8 @@ record HeldReplicas(
                         new ReplicaLogs(
                                 setting.environment().files(),
                                 setting.clock(),
-                                setting.threads().flushers(),
+                                // An fsync that began at once would miss the batch's later appends.
+                                HandOvers.to(setting.threads().flushers()),
                                 reserve,
                                 producers,
                                 Optional.of(journal),

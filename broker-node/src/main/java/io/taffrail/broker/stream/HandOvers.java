@@ -3,6 +3,7 @@ package io.taffrail.broker.stream;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
@@ -22,6 +23,11 @@ public final class HandOvers {
         } else {
             work.run();
         }
+    }
+
+    /** Returns an executor that passes each task to {@code threads} as a hand-over. */
+    public static Executor to(Executor threads) {
+        return task -> submit(() -> threads.execute(task));
     }
 
     /** Runs a hand-over at the end of this thread's work, or at once if it collects none. */

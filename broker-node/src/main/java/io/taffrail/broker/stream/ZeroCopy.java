@@ -97,10 +97,14 @@ public final class ZeroCopy {
         }
     }
 
+    /** Returns whether a buffer comes from {@link #take}. */
+    public static boolean isInFile(ByteBuf entries) {
+        return entries instanceof FileEntries;
+    }
+
     /** Called with the entries of each response to a consumer or a follower. */
     public void count(ByteBuf entries) {
-        (entries instanceof FileEntries ? bytesFromFiles : copiedBytes)
-                .add(entries.readableBytes());
+        (isInFile(entries) ? bytesFromFiles : copiedBytes).add(entries.readableBytes());
     }
 
     public long bytesFromFiles() {

@@ -162,4 +162,19 @@ class BatchingExecutorTest {
 
         assertThat(events).startsWith("v", "w", "x", "y", "a", "z", "b", "c");
     }
+
+    @Test
+    void anFsyncThatAnAppendAsksForBeginsAfterTheWholeBatch() {
+        timer.shutdown();
+        BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
+        Executor flusher = HandOvers.to(Runnable::run);
+
+        HandOvers.together(
+                () -> {
+                    executor.execute(() -> flusher.execute(() -> events.add("fsync")));
+                    executor.execute(() -> events.add("second append"));
+                });
+
+        assertThat(events).containsExactly("second append", "fsync");
+    }
 }

@@ -21,7 +21,7 @@ import io.netty.util.AsciiString;
  * this size.
  */
 public final class LargeFrames implements InternalProtocolNegotiator.ProtocolNegotiator {
-    private static final int FRAME_BYTES = 256 << 10;
+    private static final int FRAME_BYTES = 1 << 20;
 
     /** Lower limit for clients, because each connection can keep an incomplete frame in memory. */
     private static final int REQUEST_FRAME_BYTES = 64 << 10;

@@ -21,7 +21,7 @@ public final class SocketOptions {
      * Limit of the frames for one write. It costs no memory, because frames are views of queued
      * messages.
      */
-    private static final WriteBufferWaterMark WRITES = new WriteBufferWaterMark(512 << 10, 1 << 20);
+    private static final WriteBufferWaterMark WRITES = new WriteBufferWaterMark(1 << 20, 2 << 20);
 
     /**
      * Sizes of reads. They grow only while a connection fills them. After four, the next connection

@@ -24,7 +24,7 @@ final class FeedCredit {
 
     void grant(long granted) {
         bytes = Math.min(bytes + granted, MAX_BYTES);
-        if (bytes > 0) {
+        if (bytes > 0 && !waiting.isEmpty()) {
             waiting.forEach(pump::enqueue);
             waiting.clear();
         }
@@ -35,15 +35,17 @@ final class FeedCredit {
      * none takes everything. If there is none, returns 0, and the slot gets a turn when there is.
      *
      * @param queuedSlots number of slots that wait outside of the pump
+     * @param wantedBytes size that the share has even if many slots wait, within a part of the
+     *     credit
      */
-    int takeShare(SlotPump.Slot slot, int queuedSlots) {
+    int takeShare(SlotPump.Slot slot, int queuedSlots, int wantedBytes) {
         if (bytes <= 0) {
             waiting.add(slot);
             return 0;
         }
         long fair =
                 Math.max(
-                        MIN_SHARE_BYTES,
+                        Math.max(MIN_SHARE_BYTES, Math.min(wantedBytes, bytes / PARTS)),
                         bytes / PARTS / Math.max(pump.waitingSlots() + 1, queuedSlots));
         int share = (int) Math.min(MAX_RUN_BYTES, Math.min(fair, bytes));
         bytes -= share;

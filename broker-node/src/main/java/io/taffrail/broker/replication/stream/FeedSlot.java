@@ -290,7 +290,9 @@ final class FeedSlot implements SlotPump.Slot {
         if (recent.isEmpty() && !feed.pump().mayRead(this, inMemory)) {
             return;
         }
-        int share = feed.credit().takeShare(this, feed.order().waitingSlots());
+        // The follower forces each run, so appends that shared an fsync here should stay together.
+        int wantedBytes = inMemory && order.isEmpty() ? size.modestBytes() : 0;
+        int share = feed.credit().takeShare(this, feed.order().waitingSlots(), wantedBytes);
         if (share > 0 || recent.isPresent()) {
             order.ifPresent(CatchUpOrder.Member::beginRun);
         }
