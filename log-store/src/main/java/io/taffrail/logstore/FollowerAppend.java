@@ -25,10 +25,11 @@ final class FollowerAppend {
     private final List<EntryHeader> headers = new ArrayList<>(1);
     private final List<OffsetAndEpoch> epochStarts = new ArrayList<>(1);
     private long endOffset;
+    private boolean hasOnlyMarkers = true;
 
     FollowerAppend(TopicPartition partition, ByteBuffer entries) {
         this.partition = partition;
-        this.entries = entries.slice();
+        this.entries = entries.position() == 0 ? entries : entries.slice();
         this.bytes = entries.remaining();
     }
 
@@ -57,6 +58,7 @@ final class FollowerAppend {
                 epochStarts.add(new OffsetAndEpoch(endOffset, epoch));
             }
             headers.add(new EntryHeader(entries, at));
+            hasOnlyMarkers &= Markers.isMarker(entries, at);
             endOffset = RecordBatchLayout.endOffset(entries, at);
             at += RecordBatchLayout.entryBytes(entries, at);
         }
@@ -74,7 +76,7 @@ final class FollowerAppend {
     }
 
     boolean hasOnlyMarkers() {
-        return headers.stream().allMatch(header -> Markers.isMarker(header.buffer(), header.at()));
+        return hasOnlyMarkers;
     }
 
     boolean isEmpty() {
@@ -104,7 +106,7 @@ final class FollowerAppend {
     }
 
     ByteBuffer[] buffers() {
-        return new ByteBuffer[] {entries.duplicate()};
+        return new ByteBuffer[] {entries};
     }
 
     List<EntryHeader> headers() {

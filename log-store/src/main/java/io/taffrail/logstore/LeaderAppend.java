@@ -227,7 +227,7 @@ final class LeaderAppend {
         long lastOffset = endOffset + batch.lastOffsetDelta();
         results.add(new Appended(endOffset, lastOffset, appendTimeMs));
         headers.add(new EntryHeader(header, 0));
-        buffers.add(header.duplicate());
+        buffers.add(header);
         buffers.add(batch.records());
         bytes += batch.entryBytes();
         endOffset = lastOffset + 1;

@@ -2,10 +2,7 @@
 package io.taffrail.logstore;
 
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
@@ -32,7 +29,7 @@ final class LogTail {
 
     private final TailBuffer buffer;
     private final LongSupplier highWatermark;
-    private final Deque<Append> appends = new ArrayDeque<>(0); // guarded by this
+    private final List<Append> appends = new ArrayList<>(0); // guarded by this
     private int unread; // guarded by this
     private boolean hadReader; // guarded by this
 
@@ -56,7 +53,7 @@ final class LogTail {
         }
         unread++;
         if (appends.size() == MAX_APPENDS) {
-            appends.remove();
+            appends.remove(0);
         }
         appends.add(
                 new Append(baseOffset, endOffset, buffer.add(entries, (int) bytes), (int) bytes));
@@ -75,8 +72,8 @@ final class LogTail {
 
     /** Frees the places of appends that other logs have overwritten. */
     synchronized void dropOverwritten() {
-        while (!appends.isEmpty() && !buffer.holds(appends.element().position())) {
-            appends.remove();
+        while (!appends.isEmpty() && !buffer.holds(appends.get(0).position())) {
+            appends.remove(0);
         }
     }
 
@@ -85,17 +82,13 @@ final class LogTail {
         appends.clear();
     }
 
-    /** Returns the appends from an offset on. Begins at the end, where most readers are. */
-    private Deque<Append> from(long offset) {
-        Deque<Append> found = new ArrayDeque<>(2);
-        for (Iterator<Append> older = appends.descendingIterator(); older.hasNext(); ) {
-            Append append = older.next();
-            if (append.baseOffset() < offset) {
-                break;
-            }
-            found.addFirst(append);
+    /** Returns the index of the first append from an offset on. Most readers are at the end. */
+    private int indexOf(long offset) {
+        int index = appends.size();
+        while (index > 0 && appends.get(index - 1).baseOffset() >= offset) {
+            index--;
         }
-        return found;
+        return index;
     }
 
     /** Implements {@link PartitionLog#readRecent}. */
@@ -103,23 +96,26 @@ final class LogTail {
             long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
         unread = 0;
         hadReader = true;
-        List<Append> run = new ArrayList<>(1);
+        int first = indexOf(fromOffset);
+        int end = first;
         long nextOffset = fromOffset;
         int bytes = 0;
-        for (Append append : from(fromOffset)) {
-            if (append.baseOffset() == nextOffset
-                    && append.endOffset() <= endOffset
-                    && bytes + append.bytes() <= maxBytes) {
-                run.add(append);
-                nextOffset = append.endOffset();
-                bytes += append.bytes();
+        for (; end < appends.size(); end++) {
+            Append append = appends.get(end);
+            if (append.baseOffset() != nextOffset
+                    || append.endOffset() > endOffset
+                    || bytes + append.bytes() > maxBytes) {
+                break;
             }
+            nextOffset = append.endOffset();
+            bytes += append.bytes();
         }
-        if (run.isEmpty()) {
+        if (end == first) {
             return Optional.empty();
         }
         ByteBuffer entries = memory.apply(bytes);
-        for (Append append : run) {
+        for (int i = first; i < end; i++) {
+            Append append = appends.get(i);
             if (!buffer.read(append.position(), append.bytes(), entries)) {
                 return Optional.empty();
             }

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
@@ -55,7 +56,7 @@ final class Followers {
 
     /** Returns the progress of an assigned follower. */
     FollowerProgress get(int brokerId) {
-        return find(brokerId).orElseThrow();
+        return Objects.requireNonNull(byBroker.get(brokerId));
     }
 
     private Optional<FollowerProgress> find(int brokerId) {
@@ -67,7 +68,8 @@ final class Followers {
      * open request in this epoch.
      */
     OptionalLong acknowledgedBy(int brokerId) {
-        return find(brokerId).map(FollowerProgress::acknowledged).orElse(OptionalLong.empty());
+        FollowerProgress follower = byBroker.get(brokerId);
+        return follower == null ? OptionalLong.empty() : follower.acknowledged();
     }
 
     /**
@@ -114,7 +116,9 @@ final class Followers {
      * registration.
      */
     boolean hold(int brokerId, long brokerEpoch, long subscription) {
-        return find(brokerId).filter(each -> each.holds(brokerEpoch, subscription)).isPresent()
+        FollowerProgress follower = byBroker.get(brokerId);
+        return follower != null
+                && follower.holds(brokerEpoch, subscription)
                 && isRegistered(brokerId, brokerEpoch);
     }
 

@@ -1,11 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.partition;
 
-import static io.taffrail.model.Invariants.check;
-
-import java.util.Collection;
-import java.util.Collections;
-
 /** Calculation of the high watermark (I3). */
 final class HighWatermark {
     private HighWatermark() {}
@@ -16,17 +11,12 @@ final class HighWatermark {
      * committed.
      */
     static long advance(
-            long highWatermark,
-            Collection<Long> acknowledgedByMaximalIsr,
-            int committedIsr,
-            int minIsr) {
-        check(
-                !acknowledgedByMaximalIsr.isEmpty(),
-                "the ISR is empty, and must contain at least the leader");
+            long highWatermark, long acknowledgedByMaximalIsr, int committedIsr, int minIsr) {
+
         if (committedIsr < minIsr) {
             // KIP-966: otherwise a replica in the ELR could lack a committed record.
             return highWatermark;
         }
-        return Math.max(highWatermark, Collections.min(acknowledgedByMaximalIsr));
+        return Math.max(highWatermark, acknowledgedByMaximalIsr);
     }
 }

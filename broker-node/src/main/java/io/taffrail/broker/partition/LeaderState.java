@@ -174,13 +174,16 @@ public class LeaderState {
         if (yields()) {
             return false; // what is committed now would be lost
         }
-        List<Long> offsets = new ArrayList<>(inSync());
+        long byAll = Long.MAX_VALUE;
         for (int member : maximalIsr()) {
-            offsets.add(member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0));
+            byAll =
+                    Math.min(
+                            byAll,
+                            member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0));
         }
+        check(byAll != Long.MAX_VALUE, "the ISR is empty, and must contain at least the leader");
         long before = highWatermark;
-        highWatermark =
-                HighWatermark.advance(highWatermark, offsets, membersThatCount(), required());
+        highWatermark = HighWatermark.advance(highWatermark, byAll, membersThatCount(), required());
         check(
                 highWatermark <= acknowledged,
                 "high watermark %d is above what the leader acknowledged, %d",

@@ -27,7 +27,10 @@ final class AckTranslator {
                         last ->
                                 ack.setLastOffset(last.lastOffset())
                                         .setAppendTimeMs(last.appendTimeMs()));
-        return ack.setDuplicate(results.stream().allMatch(AckTranslator::isDuplicate)).build();
+        return ack.setDuplicate(
+                        isDuplicate(results.get(0))
+                                && results.stream().allMatch(AckTranslator::isDuplicate))
+                .build();
     }
 
     private static boolean areAdjoining(List<AppendResult> results) {

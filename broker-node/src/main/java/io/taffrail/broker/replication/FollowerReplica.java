@@ -532,16 +532,7 @@ final class FollowerReplica implements ReplicationTarget {
             onDurable();
             return;
         }
-        log.whenDurable(endOffset)
-                .exceptionally(
-                        failure -> {
-                            LOG.debug(
-                                    "{}: the fsync up to offset {} failed",
-                                    partition(),
-                                    endOffset,
-                                    failure);
-                            return null;
-                        });
+        var unused = log.whenDurable(endOffset); // the log reports the result to its listener
     }
 
     @Override

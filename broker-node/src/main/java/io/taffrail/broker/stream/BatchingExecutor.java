@@ -51,6 +51,7 @@ public final class BatchingExecutor implements Executor {
     private final Set<HandOvers> running = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean starting = new AtomicBoolean(); // a batch waits for its thread
     private final AtomicBoolean watched = new AtomicBoolean();
+    private final Runnable start = this::start;
     private volatile boolean ranSinceLook;
     private volatile boolean behind; // tasks waited at the last look, or at the end of a batch
 
@@ -91,7 +92,7 @@ public final class BatchingExecutor implements Executor {
     @Override
     public void execute(Runnable task) {
         (task instanceof Read ? reads : waiting).add(task);
-        HandOvers.submit(this::start);
+        HandOvers.submit(start);
     }
 
     private boolean hasWork() {
@@ -143,7 +144,7 @@ public final class BatchingExecutor implements Executor {
     }
 
     private void startUnlessStopped() {
-        HandOvers.run(this::start);
+        HandOvers.run(start);
     }
 
     private void runFrom(Runnable first) {

@@ -7,11 +7,9 @@ import io.taffrail.api.PartsCollector;
 import io.taffrail.broker.stream.ByteBudget.Charge;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -50,8 +48,8 @@ public final class SlotPump {
     private final Executor readers;
     private final ByteBudget.Share share;
     private final Queue<Supplier<StreamResponse>> urgent = new ArrayDeque<>();
-    private final Set<Slot> turns = new LinkedHashSet<>();
-    private final Set<Slot> tailTurns = new LinkedHashSet<>();
+    private final UniqueQueue<Slot> turns = new UniqueQueue<>();
+    private final UniqueQueue<Slot> tailTurns = new UniqueQueue<>();
     private final ReadTurns tailReads;
     private final ReadTurns otherReads;
     private final List<Charge> copied = new ArrayList<>();
@@ -148,7 +146,7 @@ public final class SlotPump {
             return true;
         }
         if (!tailTurns.isEmpty() && !waitingForRoom) {
-            step(pollFirst(tailTurns));
+            step(tailTurns.removeFirst());
             return true;
         }
         if (!finished.isEmpty()) {
@@ -164,7 +162,7 @@ public final class SlotPump {
         if (turns.isEmpty()) {
             return false;
         }
-        step(pollFirst(turns));
+        step(turns.removeFirst());
         return true;
     }
 
@@ -178,12 +176,6 @@ public final class SlotPump {
         if (hasMore) {
             enqueue(slot);
         }
-    }
-
-    private static Slot pollFirst(Set<Slot> slots) {
-        Slot first = slots.iterator().next();
-        slots.remove(first);
-        return first;
     }
 
     /** Sends a response and closes it, at the latest at the end of the next run. */

@@ -4,6 +4,7 @@ package io.taffrail.broker.stream;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
+import com.google.protobuf.WireFormat;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.Parts;
 import java.io.IOException;
@@ -18,6 +19,8 @@ import java.util.function.Consumer;
  * closed or the transport has taken them. Belongs to one thread at a time.
  */
 public final class StreamResponse implements AutoCloseable {
+    private static final int USUAL_HEADER_BYTES = 96;
+
     private final MessageLite header;
     private ByteBuf entries; // null if there are none, or they were handed over
     private ByteBudget.Charge charge; // null if there is none, or it was handed over
@@ -95,14 +98,23 @@ public final class StreamResponse implements AutoCloseable {
 
     /** Writes all that follows the header, and releases the entries. */
     void copyContent(OutputStream target) throws IOException {
-        for (StreamResponse part : parts) {
-            Parts.writePrefix(part.serializedBytes(), target);
-            target.write(part.header.toByteArray());
-            part.copyContent(target);
+        if (!parts.isEmpty()) {
+            copyParts(target);
         }
         if (entries != null) {
             entries.getBytes(entries.readerIndex(), target, entries.readableBytes());
             releaseEntries();
+        }
+    }
+
+    private void copyParts(OutputStream target) throws IOException {
+        CodedOutputStream fields = CodedOutputStream.newInstance(target, USUAL_HEADER_BYTES);
+        for (StreamResponse part : parts) {
+            fields.writeTag(Parts.FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+            fields.writeUInt32NoTag(part.serializedBytes());
+            part.header.writeTo(fields);
+            fields.flush(); // does not flush the target
+            part.copyContent(target);
         }
     }
 

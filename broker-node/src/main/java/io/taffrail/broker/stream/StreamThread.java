@@ -30,6 +30,7 @@ public final class StreamThread implements Executor {
     private final EventExecutor loop; // null if the executor is not an event loop
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final Runnable scheduling = this::schedule;
 
     private StreamThread(Executor executor, EventExecutor loop) {
         this.executor = executor;
@@ -75,7 +76,7 @@ public final class StreamThread implements Executor {
     public void execute(Runnable task) {
         tasks.add(task);
         if (!scheduled.get()) {
-            HandOvers.submit(this::schedule);
+            HandOvers.submit(scheduling);
         }
     }
 

@@ -17,6 +17,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -37,6 +38,9 @@ final class LeaderFollowers implements ReplicationSource {
     private final Executor blocking;
     private final Runnable onAcknowledged;
     private final ReplicaListeners listeners = new ReplicaListeners();
+
+    /** Last result of {@link #marks}, or null. Feeds ask several times for each append. */
+    private volatile ReplicaMarks lastMarks;
 
     /**
      * @param blocking executor for reading the disk
@@ -176,11 +180,19 @@ final class LeaderFollowers implements ReplicationSource {
     ReplicaMarks marks() {
         // First, so that the high watermark covers every marker that this offset depends on.
         long stableOffset = log.visibility(progress.marks().highWatermark()).endOffset();
-        return new ReplicaMarks(
-                progress.marks().reported(),
-                log.logStartOffset(),
-                log.tombstoneHorizon(),
-                stableOffset);
+        OptionalLong highWatermark = progress.marks().reported();
+        long logStartOffset = log.logStartOffset();
+        long tombstoneHorizon = log.tombstoneHorizon();
+        ReplicaMarks marks = lastMarks;
+        if (marks == null
+                || marks.stableOffset() != stableOffset
+                || !marks.highWatermark().equals(highWatermark)
+                || marks.logStartOffset() != logStartOffset
+                || marks.tombstoneHorizon() != tombstoneHorizon) {
+            marks = new ReplicaMarks(highWatermark, logStartOffset, tombstoneHorizon, stableOffset);
+            lastMarks = marks;
+        }
+        return marks;
     }
 
     /**

@@ -199,16 +199,7 @@ final class PendingAppends {
 
     /** Requests an fsync. The log's listener calls {@link #onDurable} after it. */
     private void requestFlush(long endOffset) {
-        log.whenDurable(endOffset)
-                .exceptionally(
-                        failure -> {
-                            LOG.debug(
-                                    "{}: the fsync up to offset {} failed",
-                                    log.partition(),
-                                    endOffset,
-                                    failure);
-                            return null;
-                        });
+        var unused = log.whenDurable(endOffset); // the listener learns of a failure too
     }
 
     /**

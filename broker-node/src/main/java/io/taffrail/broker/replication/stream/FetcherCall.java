@@ -13,13 +13,11 @@ import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
+import io.taffrail.broker.stream.UniqueQueue;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.Optional;
 import java.util.Queue;
-import java.util.Set;
 
 /**
  * One Replicate call at the follower. Collects the messages of all slots, and sends them together
@@ -36,7 +34,7 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     private final CreditWindow credit;
     private final Queue<SubscriptionOpen> opens = new ArrayDeque<>();
     private final Queue<SubscriptionClose> closes = new ArrayDeque<>();
-    private final Set<FetcherSlot> acksDue = new LinkedHashSet<>();
+    private final UniqueQueue<FetcherSlot> acksDue = new UniqueQueue<>();
     private boolean flushQueued;
     private boolean heard;
     private long heardNanos;
@@ -183,10 +181,8 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
 
     private ReplicateRequest gather() {
         ReplicateRequest.Builder message = ReplicateRequest.newBuilder();
-        Iterator<FetcherSlot> due = acksDue.iterator();
-        while (due.hasNext() && message.getAcksCount() < MAX_ITEMS) {
-            due.next().acknowledgement().ifPresent(message::addAcks);
-            due.remove();
+        while (!acksDue.isEmpty() && message.getAcksCount() < MAX_ITEMS) {
+            acksDue.removeFirst().acknowledgement().ifPresent(message::addAcks);
         }
         while (!closes.isEmpty() && message.getClosesCount() < MAX_ITEMS) {
             message.addCloses(closes.remove());

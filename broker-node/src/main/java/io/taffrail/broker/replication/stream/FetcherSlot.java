@@ -370,7 +370,7 @@ final class FetcherSlot {
 
     /** Appends the runs that wait, with the marks between them, in one change of threads. */
     private void appendRuns() {
-        List<Message> batch = new ArrayList<>();
+        List<Message> batch = new ArrayList<>(2);
         long bytes = 0;
         while (bytes < STEP_BYTES && !inbox.isEmpty() && joinsRuns(inbox.element())) {
             Message next = inbox.remove();
