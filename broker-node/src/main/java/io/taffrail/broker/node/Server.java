@@ -154,7 +154,7 @@ public final class Server {
                                     "taffrail: the node did not stop within "
                                             + STOP_AT_MOST.toSeconds()
                                             + " s, so the process ends now; the next start"
-                                            + " verifies every log");
+                                            + " recovers as after a crash");
                             Runtime.getRuntime().halt(EXIT_FAILED);
                         },
                         "stop-watchdog");
@@ -167,7 +167,7 @@ public final class Server {
             LOG.info("stopping; send a second signal to stop at once");
             ending.complete(EXIT_OK);
         } else {
-            LOG.warn("stopping at once; the next start verifies every log");
+            LOG.warn("stopping at once; the next start recovers as after a crash");
             Runtime.getRuntime().halt(EXIT_FAILED);
         }
     }
