@@ -38,9 +38,8 @@ final class FeedMarks implements SlotPump.Slot {
         pump.enqueue(this);
     }
 
-    /** Called when a run of entries was sent, which contains the marks of its slot. */
-    void runSent(FeedSlot slot) {
-        due.remove(slot);
+    /** Called when a run of entries was sent. */
+    void runSent() {
         messageDue = false;
         runsSinceMarks++;
         if (runsSinceMarks == RUNS_BETWEEN_MARKS && !due.isEmpty()) {

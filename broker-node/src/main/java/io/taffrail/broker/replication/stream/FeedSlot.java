@@ -44,6 +44,8 @@ final class FeedSlot implements SlotPump.Slot {
      */
     private static final Duration TAIL_AGE = Duration.ofSeconds(5);
 
+    private static final int SMALL_RUN_BYTES = 8 << 10;
+
     private final FeedParts feed;
     private final Consumer<FeedSlot> onBusy;
     private final Consumer<FeedSlot> onEnd;
@@ -384,15 +386,27 @@ final class FeedSlot implements SlotPump.Slot {
         ReplicateResponse.Builder header =
                 state().setFromOffset(run.fromOffset())
                         .setNextOffset(run.nextOffset())
-                        .setLeaderEpoch(leaderEpoch)
-                        .addMarks(takeMarks());
+                        .setLeaderEpoch(leaderEpoch);
+        if (carriesMarks(run)) {
+            header.addMarks(takeMarks());
+            feed.marks().forget(this);
+        }
         run.epochBefore().ifPresent(header::setEpochBefore);
         run.digest().ifPresent(header::setDigest);
         feed.services().zeroCopy().count(run.entries());
         nextOffset = run.nextOffset();
         ByteBudget.Charge charge = held.reserve(run.entries().capacity()).orElseThrow();
         feed.pump().send(StreamResponse.of(header.build(), run.entries(), charge));
-        feed.marks().runSent(this);
+        feed.marks().runSent();
+    }
+
+    /** Marks that can wait for the next tick would be a tenth of what a small run allocates. */
+    private boolean carriesMarks(Outcome.Run run) {
+        return run.entries().readableBytes() > SMALL_RUN_BYTES
+                || !lastAck.getWithoutReaders()
+                || order.isPresent()
+                || hasUrgentMarks()
+                || source.marks().tombstoneHorizon() != sentMarks.tombstoneHorizon();
     }
 
     private void sendFirst(ReplicateResponse.Builder message) {

@@ -279,7 +279,8 @@ final class FetcherSlot {
     /** Keeps a response or a run of entries for {@link #takeInbox}, which consumes its bytes. */
     void add(FetcherCall call, ReplicaPush push) {
         // A new log start goes first, because a full disk refuses the run and all that follows it.
-        for (ReplicaMarks marks : push.header().getMarksList()) {
+        for (int i = 0; i < push.header().getMarksCount(); i++) {
+            ReplicaMarks marks = push.header().getMarks(i);
             if (push.entries().hasRemaining() && movesLogStart(new Marked(marks))) {
                 inbox.add(new Marked(marks));
             }
