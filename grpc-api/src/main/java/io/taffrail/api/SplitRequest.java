@@ -18,13 +18,16 @@ import java.util.Optional;
  */
 public final class SplitRequest {
     private final byte[] fields; // ends with the header of the batch
+    private final ReceivedMessage message; // of those fields
     private final ProducedBatch batch;
 
     /** Takes ownership of the bytes before the records. */
     SplitRequest(byte[] head, ProducedBatch batch) {
         this.fields = head;
         this.batch = batch;
-        RecordBatchLayout.putRecordsBytes(ByteBuffer.wrap(head), headerAt(), 0);
+        ByteBuffer bytes = ByteBuffer.wrap(head);
+        RecordBatchLayout.putRecordsBytes(bytes, headerAt(), 0);
+        this.message = new ReceivedMessage(bytes);
     }
 
     /** Splits a request. Returns empty if it has another form, or is malformed. */
@@ -52,7 +55,7 @@ public final class SplitRequest {
 
     /** Returns the request as it would be if its batch had no bytes of records. */
     public ReceivedMessage fields() {
-        return new ReceivedMessage(ByteBuffer.wrap(fields));
+        return message;
     }
 
     public ProducedBatch batch() {

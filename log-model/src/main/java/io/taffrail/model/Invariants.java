@@ -19,4 +19,12 @@ public final class Invariants {
             throw new BrokenInvariantException(String.format(message, args));
         }
     }
+
+    /** Does the same without boxing two numbers, for checks of each append. */
+    @FormatMethod
+    public static void check(boolean holds, @FormatString String message, long first, long second) {
+        if (!holds) {
+            throw new BrokenInvariantException(String.format(message, first, second));
+        }
+    }
 }

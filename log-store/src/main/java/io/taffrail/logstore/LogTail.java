@@ -114,12 +114,13 @@ final class LogTail {
             return Optional.empty();
         }
         ByteBuffer entries = memory.apply(bytes);
+        int start = entries.position();
         for (int i = first; i < end; i++) {
             Append append = appends.get(i);
             if (!buffer.read(append.position(), append.bytes(), entries)) {
                 return Optional.empty();
             }
         }
-        return Optional.of(new RecentEntries(entries.flip(), nextOffset));
+        return Optional.of(new RecentEntries(entries.flip().position(start), nextOffset));
     }
 }

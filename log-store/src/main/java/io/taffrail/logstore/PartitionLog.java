@@ -687,7 +687,7 @@ public final class PartitionLog implements AutoCloseable {
     /**
      * Reads like {@link #readRecent(long, long, int)}, into memory of the caller.
      *
-     * @param memory returns a cleared buffer of the given size. Called at most once
+     * @param memory returns a buffer with so many bytes remaining. Called at most once
      */
     public Optional<RecentEntries> readRecent(
             long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {

@@ -86,8 +86,7 @@ public final class ParsedSize {
                 bytes +=
                         (long) NUMBER_BYTES
                                 * Math.max(
-                                        0,
-                                        field.getMessageType().getFields().size() - USUAL_FIELDS);
+                                        0, field.getMessageType().getFieldCount() - USUAL_FIELDS);
                 walk(input, field.getMessageType(), depth + 1);
                 input.popLimit(outer);
             } else if (delimited && field != null && field.isPackable()) {

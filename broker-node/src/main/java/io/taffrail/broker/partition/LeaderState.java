@@ -394,6 +394,11 @@ public class LeaderState {
         return change.take(now);
     }
 
+    /** Returns whether a replica is outside the ISR. */
+    public final boolean lacksAReplica() {
+        return inSync() < partition.replicas().size();
+    }
+
     private void beginChange(long logStartOffset, long now) {
         if (partition.recovering()) {
             change.begin(partition, partition.isr(), true); // no replica joins before that (P7)

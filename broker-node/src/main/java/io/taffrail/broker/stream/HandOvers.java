@@ -14,7 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 public final class HandOvers {
     private static final ThreadLocal<HandOvers> CURRENT = new ThreadLocal<>();
 
-    private List<Runnable> collected = new ArrayList<>(); // guarded by this
+    private List<Runnable> collected = new ArrayList<>(0); // guarded by this
 
     /** Runs work and then its hand-overs. The work must not block after it has submitted one. */
     public static void together(Runnable work) {
@@ -30,7 +30,10 @@ public final class HandOvers {
         return task -> submit(() -> threads.execute(task));
     }
 
-    /** Runs a hand-over at the end of this thread's work, or at once if it collects none. */
+    /**
+     * Runs a hand-over at the end of this thread's work, or at once if it collects none.
+     * Repetitions of the same object may run only once.
+     */
     static void submit(Runnable handOver) {
         HandOvers current = CURRENT.get();
         if (current == null) {
@@ -41,7 +44,9 @@ public final class HandOvers {
     }
 
     private synchronized void add(Runnable handOver) {
-        collected.add(handOver);
+        if (collected.isEmpty() || !collected.get(collected.size() - 1).equals(handOver)) {
+            collected.add(handOver);
+        }
     }
 
     void collectDuring(Runnable work) {
@@ -78,7 +83,7 @@ public final class HandOvers {
             return List.of();
         }
         List<Runnable> all = collected;
-        collected = new ArrayList<>();
+        collected = new ArrayList<>(0);
         return all;
     }
 }

@@ -21,7 +21,7 @@ public final class RecentBuffer implements IntFunction<ByteBuffer>, AutoCloseabl
     @Override
     public ByteBuffer apply(int bytes) {
         buffer = source.allocate(bytes).writerIndex(bytes);
-        return buffer.nioBuffer();
+        return buffer.internalNioBuffer(0, bytes);
     }
 
     /** Returns the entries of a read that has succeeded. The caller releases them. */

@@ -51,7 +51,7 @@ public final class BatchValidator {
     }
 
     private Optional<LogFailure> checkSize(ProducedBatch batch) {
-        long entryBytes = (long) RecordBatchLayout.HEADER_BYTES + batch.records().remaining();
+        long entryBytes = (long) RecordBatchLayout.HEADER_BYTES + batch.recordsBytes();
         if (entryBytes > limits.maxEntryBytes()) {
             return tooLarge(
                     limits.maxEntryBytes(),

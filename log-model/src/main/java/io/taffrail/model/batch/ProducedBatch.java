@@ -183,6 +183,10 @@ public final class ProducedBatch {
         return records.asReadOnlyBuffer();
     }
 
+    int recordsBytes() {
+        return records.remaining();
+    }
+
     /** Returns the checksum that the producer computed for the body, or empty if it sent none. */
     public OptionalInt crc32c() {
         return crc32c;

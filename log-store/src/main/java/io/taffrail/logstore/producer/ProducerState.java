@@ -2,7 +2,6 @@
 package io.taffrail.logstore.producer;
 
 import io.taffrail.model.batch.RecordBatchLayout;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
@@ -26,12 +25,8 @@ record ProducerState(int epoch, long lastAppendTimeMs, List<SequencedBatch> batc
     /** Adds a batch. Unless {@code mayGrow}, it replaces the oldest one. */
     ProducerState plus(SequencedBatch batch, boolean mayGrow) {
         int kept = Math.min(mayGrow ? batches.size() : earlierBatches(), REMEMBERED_BATCHES - 1);
-        List<SequencedBatch> next = new ArrayList<>(kept + 1);
-        for (int i = batches.size() - kept; i < batches.size(); i++) {
-            next.add(batches.get(i)); // addAll would copy them twice, for every append
-        }
-        next.add(batch);
-        return new ProducerState(epoch, batch.appendTimeMs(), next);
+        return new ProducerState(
+                epoch, batch.appendTimeMs(), RecentBatches.following(batches, kept, batch));
     }
 
     ProducerState withoutEarlierBatches() {

@@ -36,6 +36,7 @@ public final class TransactionStates {
     private volatile AbortedRanges aborted = AbortedRanges.NONE;
     private List<Range> byMarker = new ArrayList<>(); // the same ranges
     private volatile boolean unfinished;
+    private volatile Visibility lastVisible = Visibility.allBelow(0); // asked for many times
 
     /**
      * Marker that may not be committed yet. Readers must wait at {@code firstOffset} until it is,
@@ -93,12 +94,19 @@ public final class TransactionStates {
     }
 
     /** Returns what a reader of committed records may see. It ends at the stable offset (T10). */
+    @SuppressWarnings("ReferenceEquality") // equal ranges only cost a new object
     public Visibility visibility(long highWatermark) {
         long stableOffset =
                 unfinished
                         ? Math.min(highWatermark, firstUnfinished(highWatermark))
                         : highWatermark;
-        return new Visibility(stableOffset, aborted); // read last, so that it covers that offset
+        AbortedRanges ranges = aborted; // read last, so that it covers that offset
+        Visibility visible = lastVisible;
+        if (visible.endOffset() != stableOffset || visible.aborted() != ranges) {
+            visible = new Visibility(stableOffset, ranges);
+            lastVisible = visible;
+        }
+        return visible;
     }
 
     private synchronized long firstUnfinished(long highWatermark) {

@@ -212,7 +212,13 @@ final class LeaderProgress {
 
     void acknowledged(FollowerAck ack) {
         change(() -> state.onAcknowledged(ack, log.logEndOffset(), clock.nanoTime()));
-        propose();
+        if (lacksAReplica()) { // an acknowledgement cannot make the ISR smaller
+            propose();
+        }
+    }
+
+    private synchronized boolean lacksAReplica() {
+        return state.lacksAReplica();
     }
 
     /** Returns whether a condition holds for the state. */

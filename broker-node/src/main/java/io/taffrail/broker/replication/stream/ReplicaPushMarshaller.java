@@ -9,6 +9,7 @@ import io.taffrail.broker.stream.ReceiveBuffers.Loan;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /**
@@ -48,7 +49,7 @@ record ReplicaPushMarshaller(ReceiveBuffers buffers)
                 split.header(),
                 split.content(),
                 split.content().hasRemaining() ? loan.share() : Loan.NONE,
-                List.of());
+                Collections.emptyList()); // unlike List.of(), it allocates no iterators
     }
 
     /** Throws an exception, because a follower does not send these messages. */
