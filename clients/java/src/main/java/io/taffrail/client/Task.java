@@ -12,11 +12,12 @@ public record Task(ConsumerRecord record, int attempt) {
      * for futures that it starts, except those of this client's producers. After an exception, the
      * queue repeats the task, unless that is a {@link RejectException}.
      *
-     * <p>Its thread is interrupted when the queue takes the task away, as after its timeout. The
-     * attempt has failed then, even if the handler returns, and the worker continues. The interrupt
-     * closes an NIO channel that the handler is using, even one that other tasks share. Until that
-     * handler ends, the worker cannot tell further interrupts of its thread from its own, so only
-     * {@link TaffrailClient#close} is sure to stop a worker with a concurrency of 1.
+     * <p>Its thread is interrupted when the queue takes the task away, as after its timeout, and
+     * when the worker has reached no broker for 10 s. The attempt has failed then, even if the
+     * handler returns, and the worker continues. The interrupt closes an NIO channel that the
+     * handler is using, even one that other tasks share. Until that handler ends, the worker cannot
+     * tell further interrupts of its thread from its own, so only {@link TaffrailClient#close} is
+     * sure to stop a worker with a concurrency of 1.
      */
     @FunctionalInterface
     public interface Handler {

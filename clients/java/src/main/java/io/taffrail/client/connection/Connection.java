@@ -20,6 +20,7 @@ public final class Connection implements AutoCloseable {
     private static final Duration IDLE_ANSWER_THREAD = Duration.ofSeconds(10);
 
     private final ClientSettings settings;
+    private final Clock clock;
     private final Outputs outputs = new Outputs();
     private final ScheduledExecutorService timer;
     private final ExecutorService answers;
@@ -30,6 +31,7 @@ public final class Connection implements AutoCloseable {
 
     public Connection(ClientSettings settings, Clock clock) {
         this.settings = settings;
+        this.clock = clock;
         this.timer = new ClientTimer();
         this.answers =
                 new ThreadPoolExecutor(
@@ -53,6 +55,10 @@ public final class Connection implements AutoCloseable {
 
     public ClientSettings settings() {
         return settings;
+    }
+
+    public Clock clock() {
+        return clock;
     }
 
     public Outputs outputs() {

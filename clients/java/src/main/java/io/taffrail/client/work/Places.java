@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /** Running tasks of a worker, whose monitor guards them. */
@@ -18,6 +19,7 @@ final class Places {
         final String name;
         private final Thread thread = Thread.currentThread();
         boolean isLost; // constant once the place is free
+        boolean isAbandoned; // lost without the word of the queue, which may still hold it
         private boolean isInterrupted; // for its loss
 
         private Place(Task task) {
@@ -50,7 +52,7 @@ final class Places {
         return running.stream().filter(place -> place.isLost).map(place -> place.name).toList();
     }
 
-    /** Frees a place, and returns whether {@link #lose} has interrupted its thread. */
+    /** Frees a place, and returns whether its loss has interrupted its thread. */
     boolean end(Place place) {
         running.remove(place);
         return place.isInterrupted;
@@ -63,11 +65,23 @@ final class Places {
     List<Place> lose(WorkResponse response) {
         Set<String> again =
                 response.getTasksList().stream().map(Places::nameOf).collect(Collectors.toSet());
+        return loseIf(
+                place ->
+                        response.getLostList().contains(place.task.getId())
+                                || again.contains(place.name));
+    }
+
+    /** Interrupts and returns all tasks that are not lost yet. */
+    List<Place> abandon() {
+        List<Place> found = loseIf(place -> true);
+        found.forEach(place -> place.isAbandoned = true);
+        return found;
+    }
+
+    private List<Place> loseIf(Predicate<Place> which) {
         List<Place> found = new ArrayList<>();
         for (Place place : running) {
-            if (!place.isLost
-                    && (response.getLostList().contains(place.task.getId())
-                            || again.contains(place.name))) {
+            if (!place.isLost && which.test(place)) {
                 place.isLost = true;
                 // A pending interrupt is the application's request to stop.
                 place.isInterrupted = !place.thread.isInterrupted();

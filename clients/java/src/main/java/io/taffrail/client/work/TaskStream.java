@@ -34,7 +34,14 @@ final class TaskStream {
 
     /** Receiver of the events. It is called with the stream's lock, and must not block. */
     interface Listener {
-        void onResponse(WorkResponse response);
+        /**
+         * Returns false if it ignores a stale response. Another stream then repeats the tasks that
+         * are still held (Q4).
+         */
+        boolean onResponse(WorkResponse response);
+
+        /** Called twice a second, also after a failure. */
+        void onTick();
 
         /** Called when a stream has broken, so that the worker may have lost its tasks. */
         void onBreak();
@@ -98,13 +105,20 @@ final class TaskStream {
         }
         if (request.getResume().isEmpty()) {
             learnBrokers();
+            request.setResume(response.getResume()); // names the worker, even if it is stale
         }
         connection.reached(address);
         backoff.reset();
         silentTicks = 0;
         failure = Optional.empty();
+        if (!listener.onResponse(response)) {
+            listener.onBreak();
+            call.cancel("the worker was paused");
+            // The same connection, because a lease that still lasts ends in 500 ms.
+            connect(address);
+            return;
+        }
         request.setResume(response.getResume());
-        listener.onResponse(response);
         if (response.getEnding()) {
             call.cancel("the connection is old");
             connect(connection.door());
@@ -149,6 +163,7 @@ final class TaskStream {
             return;
         }
         connection.later(TICK, this::tick);
+        listener.onTick();
         outage.follow(failure, connection.channels().outageLog());
         if (call != null && ++silentTicks >= SILENT_TICKS) {
             call.cancel("the broker stopped responding");

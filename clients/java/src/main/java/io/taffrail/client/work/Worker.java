@@ -24,7 +24,6 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -47,6 +46,7 @@ public final class Worker implements TaskStream.Listener {
     private final LogLimit failureLog = new LogLimit();
     private final Deque<io.taffrail.api.v1.Task> waiting = new ArrayDeque<>();
     private final Places places = new Places();
+    private final Lease lease;
 
     /** Incomplete while the broker may deal tasks, but {@link #stop} lacks a token. */
     private final CompletableFuture<Void> opened = new CompletableFuture<>();
@@ -63,6 +63,7 @@ public final class Worker implements TaskStream.Listener {
         this.handler = handler;
         this.concurrency = concurrency;
         this.connection = connection;
+        this.lease = new Lease(connection.clock());
         this.stream = new TaskStream(connection, queue, concurrency, this);
         this.settler = new Settler(connection, queue, this::onFailure);
     }
@@ -165,7 +166,7 @@ public final class Worker implements TaskStream.Listener {
         if (Thread.interrupted()) {
             throw new InterruptedException();
         }
-        while (!stopping && (isStopAsked || waiting.isEmpty())) {
+        while (!stopping && (isStopAsked || waiting.isEmpty() || lease.isStale())) {
             wait();
         }
         running += stopping ? 0 : 1;
@@ -209,6 +210,9 @@ public final class Worker implements TaskStream.Listener {
         }
         if (thrown.isEmpty()) {
             return Outcomes.done(id);
+        }
+        if (place.isAbandoned) {
+            return Outcomes.released(id);
         }
         SettleRequest outcome = Outcomes.failed(id, thrown.get());
         if (!Outcomes.isPostponed(outcome)) {
@@ -275,10 +279,15 @@ public final class Worker implements TaskStream.Listener {
     // The stream
 
     @Override
-    public void onResponse(WorkResponse response) {
+    public boolean onResponse(WorkResponse response) {
         boolean isStopDue;
         List<Place> lost;
+        List<String> doubted;
         synchronized (this) {
+            if (!lease.renew()) {
+                return false;
+            }
+            doubted = response.getLostCount() > 0 ? takeWaiting() : List.of();
             isStopDue = isStopAsked && resume.isEmpty();
             resume = response.getResume();
             lost = places.lose(response);
@@ -290,29 +299,46 @@ public final class Worker implements TaskStream.Listener {
         if (isStopDue) {
             settler.add(SettleRequest.newBuilder().setStop(response.getResume()).build());
         }
-        boolean releasesAll = isStopping();
-        boolean hasLosses = response.getLostCount() > 0;
-        release(task -> releasesAll || (hasLosses && !response.getTasksList().contains(task)));
+        release(doubted);
+        if (isStopping()) {
+            release(takeWaiting());
+        }
         synchronized (settler) { // so that no outcome overtakes the report
             runningReport().ifPresent(settler::add);
         }
         opened.complete(null);
         for (Place place : lost) {
             LOG.warn(
-                    "queue {}: attempt {} for {} is lost, as after a timeout or a late success. Its handler is interrupted, and keeps its place until it ends",
+                    "queue {}: attempt {} for {} is lost, as after a timeout, a disconnection or a late success. Its handler is interrupted, and keeps its place until it ends",
                     queue,
                     place.task.getAttempt(),
                     place.name);
         }
+        return true;
+    }
+
+    @Override
+    public void onTick() {
+        List<Place> abandoned;
+        synchronized (this) {
+            abandoned = lease.hasExpired() ? places.abandon() : List.of();
+        }
+        if (!abandoned.isEmpty()) {
+            LOG.warn(
+                    "queue {}: no broker has answered for 10 s, so {} tasks are lost and may run twice. Their handlers are interrupted",
+                    queue,
+                    abandoned.size());
+        }
     }
 
     /**
-     * Names the running tasks that a failover makes the queue forget: the lost ones, or all if it
-     * has dealt more than there is room for.
+     * Names the running tasks that the queue may have forgotten: the lost ones, or all after a
+     * break or if it has dealt more than there is room for.
      */
     private synchronized Optional<SettleRequest> runningReport() {
         List<String> all = places.ids();
-        List<String> ids = all.size() + waiting.size() > concurrency ? all : places.lostIds();
+        boolean namesAll = lease.takeDueReport() || all.size() + waiting.size() > concurrency;
+        List<String> ids = namesAll ? all : places.lostIds();
         if (ids.isEmpty()) {
             return Optional.empty();
         }
@@ -324,7 +350,10 @@ public final class Worker implements TaskStream.Listener {
         if (isStopping()) {
             opened.complete(null);
         }
-        release(task -> true);
+        release(takeWaiting()); // first, because only a stale lease keeps them from beginning
+        synchronized (this) {
+            lease.onBreak();
+        }
     }
 
     @Override
@@ -333,14 +362,15 @@ public final class Worker implements TaskStream.Listener {
         fail(why);
     }
 
-    /** Returns tasks that no handler has begun. */
-    private void release(Predicate<io.taffrail.api.v1.Task> which) {
-        List<io.taffrail.api.v1.Task> released;
-        synchronized (this) {
-            released = waiting.stream().filter(which).toList();
-            waiting.removeIf(which);
-        }
-        released.forEach(task -> settler.add(Outcomes.released(task.getId())));
+    /** Removes the tasks that no handler has begun, and returns their ids. */
+    private synchronized List<String> takeWaiting() {
+        List<String> ids = waiting.stream().map(io.taffrail.api.v1.Task::getId).toList();
+        waiting.clear();
+        return ids;
+    }
+
+    private void release(List<String> ids) {
+        ids.forEach(id -> settler.add(Outcomes.released(id)));
     }
 
     // The end
@@ -371,7 +401,7 @@ public final class Worker implements TaskStream.Listener {
             lost = places.lostNames();
             notifyAll();
         }
-        release(task -> true);
+        release(takeWaiting());
         if (!lost.isEmpty()) {
             LOG.warn(
                     "queue {}: the stop waits for the handlers of lost tasks: {}. If they hang, use SIGKILL",

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client;
+
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.grpc.Status;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.api.v1.WorkRequest;
+import io.taffrail.api.v1.WorkResponse;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.work.Worker;
+import io.taffrail.model.Clock;
+import io.taffrail.testsupport.fake.FakeCluster;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests a worker that is paused or disconnected while its only handler runs the task "first". */
+@Timeout(60)
+class WorkerLeaseTest {
+    private record Stream(String resume, StreamObserver<WorkResponse> responses) {}
+
+    private final BlockingQueue<Stream> streams = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> reports = new LinkedBlockingQueue<>();
+    private final BlockingQueue<String> begun = new LinkedBlockingQueue<>();
+    private final CountDownLatch finish = new CountDownLatch(1);
+    private final AtomicLong skippedMs = new AtomicLong();
+    private final AtomicLong skippedWallMs = new AtomicLong();
+    private final FakeCluster cluster = new FakeCluster(1, new FakeQueue());
+    private final Connection connection =
+            new Connection(ClientSettings.of(cluster.bootstrap()), new SkippingClock());
+    private final Worker worker = new Worker(connection, "mail", this::handle, 1);
+    private Stream stream;
+
+    private final class SkippingClock implements Clock {
+        @Override
+        public long wallMs() {
+            return SYSTEM.wallMs() + skippedWallMs.get();
+        }
+
+        @Override
+        public long nanoTime() {
+            return SYSTEM.nanoTime() + MILLISECONDS.toNanos(skippedMs.get());
+        }
+    }
+
+    private final class FakeQueue extends QueueServiceGrpc.QueueServiceImplBase {
+        @Override
+        public void work(WorkRequest request, StreamObserver<WorkResponse> responses) {
+            // With a handler, gRPC ignores a response to a cancelled call.
+            ((ServerCallStreamObserver<WorkResponse>) responses).setOnCancelHandler(() -> {});
+            streams.add(new Stream(request.getResume(), responses));
+        }
+
+        @Override
+        public void settle(SettleRequest request, StreamObserver<SettleResponse> response) {
+            request.getRunningList().forEach(id -> reports.add("running " + id));
+            request.getDoneList().forEach(id -> reports.add("done " + id));
+            request.getReleaseList().forEach(id -> reports.add("release " + id));
+            response.onNext(SettleResponse.getDefaultInstance());
+            response.onCompleted();
+        }
+    }
+
+    private void handle(Task task) throws InterruptedException {
+        begun.add(task.record().topic());
+        finish.await();
+    }
+
+    @BeforeEach
+    void begin() throws Exception {
+        FutureTask<Void> run =
+                new FutureTask<>(
+                        () -> {
+                            worker.run();
+                            return null;
+                        });
+        new Thread(run).start();
+        stream = streams.take();
+        send("a", "first");
+        expect(begun, "first");
+    }
+
+    @AfterEach
+    void end() throws Exception {
+        try (cluster;
+                connection) {
+            finish.countDown();
+            worker.stop();
+            worker.ended().get();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aPausedWorkerBeginsNoWaitingOrBufferedTask(boolean isSuspended) throws Exception {
+        send("b", "waiting");
+        expect(reports, "running first");
+
+        (isSuspended ? skippedWallMs : skippedMs).addAndGet(10_000);
+        finish.countDown();
+        expect(reports, "done first");
+        send("b");
+        send("c", "buffered");
+
+        expect(reports, "release waiting");
+        stream = streams.take();
+        assertThat(stream.resume()).isEqualTo("b");
+        send("d", "fresh");
+        expect(begun, "fresh");
+    }
+
+    @Test
+    void aDisconnectedWorkerInterruptsItsHandlerAndSpendsNoAttempt() throws Exception {
+        disconnect();
+        skippedMs.addAndGet(10_000);
+
+        expect(reports, "release first");
+    }
+
+    @Test
+    void aWorkerThatReconnectsAsksForItsLossesAndKeepsOtherTasks() throws Exception {
+        disconnect();
+        for (int i = 0; i < 2; i++) {
+            skippedMs.addAndGet(5_000);
+            send("a");
+            expect(reports, "running first");
+        }
+        worker.onTick();
+        finish.countDown();
+
+        expect(reports, "done first");
+    }
+
+    private void disconnect() throws InterruptedException {
+        stream.responses().onError(Status.UNAVAILABLE.asException());
+        stream = streams.take();
+    }
+
+    private void send(String resume, String... ids) {
+        WorkResponse.Builder response = WorkResponse.newBuilder().setResume(resume);
+        for (String id : ids) {
+            response.addTasksBuilder().setId(id).setTopic(id);
+        }
+        stream.responses().onNext(response.build());
+    }
+
+    private static void expect(BlockingQueue<String> events, String next)
+            throws InterruptedException {
+        assertThat(events.poll(10, SECONDS)).isEqualTo(next);
+    }
+}
