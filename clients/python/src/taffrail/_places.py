@@ -14,8 +14,13 @@ class Place:
     def __init__(self, task: wire.Task) -> None:
         self.id, self.name, self.task = task.id, _name_of(task), task_of(task)
         self.is_lost = False
+        self.is_abandoned = False  # lost without the word of the queue, which may still hold it
         self.loss = vars(self.task)["lost"] = Loss()
         self.cancel: Callable[[], object] = lambda: None
+
+    def tell_handler(self) -> None:
+        self.loss.set()
+        self.cancel()
 
     def cut_off(self, handler: asyncio.Task[BaseException | None]) -> None:
         if handler.cancel():
@@ -51,6 +56,13 @@ class Places:
         new = [each for each in found if not each.is_lost]
         for place in new:
             place.is_lost = True
+        return new
+
+    def abandon(self) -> list[Place]:
+        """Gives up and returns all tasks that are not lost yet."""
+        new = [each for each in self._running if not each.is_lost]
+        for place in new:
+            place.is_lost = place.is_abandoned = True
         return new
 
 

@@ -5,7 +5,7 @@ import collections
 import threading
 import time
 from collections.abc import Callable
-from typing import Any
+from typing import Any, TypeAlias
 
 from taffrail import _errors
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, Line, backoff
@@ -22,6 +22,9 @@ TICK_SECONDS = 0.1
 _SILENT_TICKS = 50
 _PAUSE_SECONDS = 0.5
 
+# Returns False if it ignores a stale response.
+Receiver: TypeAlias = Callable[[wire.WorkResponse], bool]
+
 
 class TaskStream:
     """Work stream. `run` opens it again after passing failures, so the worker keeps its tasks."""
@@ -36,11 +39,11 @@ class TaskStream:
         self._silent_ticks = self._failures = 0
         self._closed = threading.Event()
 
-    def run(self, receive: Callable[[wire.WorkResponse], None], broken: Callable[[], None]) -> None:
+    def run(self, receive: Receiver, broken: Callable[[], None]) -> None:
         """Returns when the worker has ended, and raises a final error."""
         while not self._closed.is_set():
             try:
-                if not self._read(receive):
+                if not self._read(receive, broken):
                     return
             except TaffrailError as error:
                 if self._closed.is_set():
@@ -52,22 +55,28 @@ class TaskStream:
                 self._outage.failed(error)
                 self._closed.wait(backoff(self._failures, error))
 
-    def _read(self, receive: Callable[[wire.WorkResponse], None]) -> bool:
-        """Reads one stream, and returns whether another one must follow."""
+    def _read(self, receive: Receiver, broken: Callable[[], None]) -> bool:
+        """Reads from one connection, and returns whether another one must follow."""
         connection = self._connection
         with connection.channel() as channel:
             if not connection.greeted:
                 connection.probe(channel, _SILENT_TICKS * TICK_SECONDS)
             self._silent_ticks = 0
-            self._call = QueueServiceStub(channel).Work(self._request, metadata=connection.headers)
-            if self._closed.is_set():
-                return False
-            for response in self._call:
+            work = QueueServiceStub(channel).Work
+            self._call = work(self._request, metadata=connection.headers)
+            while not self._closed.is_set() and (response := next(self._call, None)) is not None:
                 self._silent_ticks = self._failures = 0
                 connection.on_answer()
                 self._outage.recovered()
+                if not receive(response):
+                    # Another stream repeats the tasks that are still held (Q4). It shares the
+                    # connection, because a lease that still lasts ends 500 ms after this one.
+                    broken()
+                    self._request.resume = self._request.resume or response.resume
+                    stale, self._call = self._call, work(self._request, metadata=connection.headers)
+                    stale.cancel()
+                    continue
                 self._request.resume = response.resume
-                receive(response)
                 if response.ending:
                     return True
         return False

@@ -37,7 +37,7 @@ class Task(_Fields):
 
     @property
     def lost(self) -> threading.Event:
-        """Set when the queue has taken the task away, as after its timeout.
+        """Set when the task is lost, as after the queue's timeout or 10 s without a broker.
 
         Once the handler has found it set, the attempt fails even if the handler returns.
         """

@@ -15,6 +15,7 @@ from typing import Protocol
 from taffrail import _checks
 from taffrail._calls import Call, check_function, perform, perform_async
 from taffrail._connection import Connection
+from taffrail._lease import Lease
 from taffrail._outage import LOG
 from taffrail._outputs import Outputs
 from taffrail._places import Place, Places
@@ -68,6 +69,7 @@ class Worker:
         self._settler = Settler(connection, outputs, self._queue)
         self._waiting: collections.deque[wire.Task] = collections.deque()
         self._places = Places()
+        self._lease = Lease()
         self._lock = threading.RLock()  # nothing waits or logs under it
         self._changed = Signal()
         self._is_opening = False  # the broker may deal tasks, but `stop` lacks a token
@@ -165,10 +167,8 @@ class Worker:
         loop, own = asyncio.get_running_loop(), asyncio.current_task()
         assert own
         call = Call(self._handler, place.task)
-        handler = asyncio.create_task(_attempt_async(call, own))  # to be cancelled alone
+        handler = asyncio.create_task(_attempt_async(place, call, own))  # to be cancelled alone
         place.cancel = functools.partial(loop.call_soon_threadsafe, place.cut_off, handler)
-        if place.is_lost:
-            handler.cancel()
         try:
             error = await handler
         except asyncio.CancelledError as raised:
@@ -184,7 +184,10 @@ class Worker:
             wait = self._changed.wait()
             self._heed_flag()
             with self._lock, contextlib.suppress(IndexError):
-                return None if self._stopping else self._places.begin(self._waiting.popleft())
+                if self._stopping:
+                    return None
+                if self._waiting and not self._lease.is_stale():
+                    return self._places.begin(self._waiting.popleft())
             yield wait
 
     def _end(self, place: Place, call: Call, raised: BaseException | None) -> None:
@@ -199,6 +202,8 @@ class Worker:
             self._abort(place, raised)
         elif call.error is None:
             self._settler.add(wire.SettleRequest(done=[place.id]))
+        elif place.is_abandoned:
+            self._settler.add(wire.SettleRequest(release=[place.id]))
         else:
             self._settler.add(failed(place.id, call.error))
             self._log(place, call.error)
@@ -236,9 +241,23 @@ class Worker:
         while not self.ended.done():
             self._heed_flag()
             self._stream.tick()
+            self._heed_lease()
             if self._stopping and not has_warned:
                 has_warned = self._warn_of_lost_handlers()
             time.sleep(TICK_SECONDS)
+
+    def _heed_lease(self) -> None:
+        with self._lock:
+            abandoned = self._places.abandon() if self._lease.has_expired() else []
+        if abandoned:
+            LOG.warning(
+                "queue %s: no broker has answered for 10 s, so %d tasks are lost and may run "
+                "twice. Their handlers are told to end",
+                self._queue,
+                len(abandoned),
+            )
+        for place in abandoned:
+            place.tell_handler()
 
     def _warn_of_lost_handlers(self) -> bool:
         with self._lock:
@@ -252,8 +271,10 @@ class Worker:
             )
         return bool(lost)
 
-    def _receive(self, response: wire.WorkResponse) -> None:
+    def _receive(self, response: wire.WorkResponse) -> bool:
         with self._lock:
+            if not self._lease.renew():
+                return False
             is_stop_due = self._stopping and not self._resume
             self._resume, self._is_opening = response.resume, False
             if is_stop_due:
@@ -265,25 +286,28 @@ class Worker:
             if self._stopping:
                 self._release()
             running = self._places.ids()
-            if len(running) + len(self._waiting) <= self._concurrency:
+            is_overloaded = len(running) + len(self._waiting) > self._concurrency
+            if not (self._lease.take_due_report() or is_overloaded):
                 running = self._places.lost_ids()
-            if running:  # a failover makes the queue forget them
+            if running:  # a failover or the end of the lease makes the queue forget them
                 self._settler.add(wire.SettleRequest(running=running, resume=self._resume))
         if response.tasks or is_stop_due:
             self._changed.notify()
         for place in lost:
             LOG.warning(
-                "queue %s: attempt %d for %s is lost, as after a timeout or a late success. "
-                "Its handler is told to end, and keeps its place until then",
+                "queue %s: attempt %d for %s is lost, as after a timeout, a disconnection or "
+                "a late success. Its handler is told to end, and keeps its place until then",
                 self._queue,
                 place.task.attempt,
                 place.name,
             )
-            place.task.lost.set()
-            place.cancel()
+            place.tell_handler()
+        return True
 
     def _on_break(self) -> None:
-        self._release()
+        with self._lock:
+            self._release()
+            self._lease.on_break()
         if self._stopping:
             self._is_opening = False
             self._changed.notify()
@@ -314,8 +338,12 @@ class Worker:
         self._changed.notify()
 
 
-async def _attempt_async(call: Call, parent: asyncio.Task[object]) -> BaseException | None:
+async def _attempt_async(
+    place: Place, call: Call, parent: asyncio.Task[object]
+) -> BaseException | None:
     """Returns what was raised, because SystemExit in a task would end the event loop at once."""
+    if place.is_lost:  # while other handlers kept the event loop
+        return asyncio.CancelledError()
     try:
         work = attempt(call, has_policy=False)
         await perform_async(work, is_cancelled=lambda: parent.cancelling() > 0)
