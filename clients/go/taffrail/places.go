@@ -10,9 +10,10 @@ import (
 
 // A workPlace runs one task at a time.
 type workPlace struct {
-	ctx    *taskContext
-	task   *pb.Task // nil while it is free
-	isLost bool
+	ctx         *taskContext
+	task        *pb.Task // nil while it is free
+	isLost      bool
+	isAbandoned bool // lost without the word of the queue, which may still hold it
 }
 
 // workPlaces are those of one worker, whose lock guards them.
@@ -44,4 +45,16 @@ func (all workPlaces) lose(response *pb.WorkResponse) (lost []*pb.Task) {
 		}
 	}
 	return lost
+}
+
+// abandon cancels and counts all tasks that are not lost yet.
+func (all workPlaces) abandon() (count int) {
+	for i := range all {
+		if p := &all[i]; p.task != nil && !p.isLost {
+			p.isLost, p.isAbandoned = true, true
+			p.ctx.cancel(ErrTaskLost)
+			count++
+		}
+	}
+	return count
 }

@@ -29,8 +29,9 @@ type Task struct {
 type TaskHandler func(ctx context.Context, task *Task) error
 
 // ErrTaskLost is the [context.Cause] of a handler's context when the queue has taken its task away,
-// as after the queue's timeout. From then on, nil counts as success only if the handler has neither
-// called the context's Done, as most functions that take a context do, nor got an error from its Err.
+// as after the queue's timeout, or when the worker has reached no broker for 10 s. From then on, nil
+// counts as success only if the handler has neither called the context's Done, as most functions
+// that take a context do, nor got an error from its Err.
 var ErrTaskLost = errors.New("taffrail: the task is lost")
 
 // Work passes the tasks of a work queue to at most so many handlers at a time, up to 1,000. It
@@ -52,7 +53,7 @@ func (c *Client) Work(ctx context.Context, queue string, handle TaskHandler, con
 	}
 	w := &worker{
 		client: c, queue: queue, handle: recovering(c.logger, handle), places: make(workPlaces, concurrency),
-		opened: make(chan struct{}), ended: make(chan struct{}),
+		opened: make(chan struct{}), ended: make(chan struct{}), lease: workLease{event: time.Now()},
 	}
 	w.endOpening = sync.OnceFunc(func() { close(w.opened) })
 	w.ready.L = &w.mu
@@ -86,6 +87,7 @@ type worker struct {
 	resume  string
 	err     error // why no more tasks begin
 	places  workPlaces
+	lease   workLease
 }
 
 func (w *worker) run(ctx context.Context, concurrency int) error {
@@ -102,6 +104,7 @@ func (w *worker) run(ctx context.Context, concurrency int) error {
 		w.stop(w.read(streaming, concurrency))
 	})
 	stream.Go(w.settler.run)
+	stream.Go(func() { w.watchLease(streaming) })
 	for i := range w.places {
 		handlers.Go(func() { w.serve(ctx, &w.places[i]) })
 	}
@@ -131,7 +134,7 @@ func (w *worker) next(ctx context.Context, p *workPlace) *pb.Task {
 	w.stop(ctx.Err())
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for w.err == nil && len(w.waiting) == 0 {
+	for w.err == nil && (len(w.waiting) == 0 || w.lease.isStale(time.Now())) {
 		w.ready.Wait()
 	}
 	if w.err == nil {
@@ -141,17 +144,18 @@ func (w *worker) next(ctx context.Context, p *workPlace) *pb.Task {
 	return p.task
 }
 
-func (w *worker) free(p *workPlace) {
+func (w *worker) free(p *workPlace) (wasAbandoned bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	*p = workPlace{}
+	wasAbandoned, *p = p.isAbandoned, workPlace{}
+	return wasAbandoned
 }
 
 func (w *worker) attempt(ctx context.Context, p *workPlace, task *pb.Task) {
 	err := errNoReturn // stays after runtime.Goexit
 	defer func() {
-		w.free(p)
-		w.report(ctx, task, err)
+		isAbandoned := w.free(p)
+		w.report(ctx, task, err, isAbandoned)
 	}()
 	err = w.settler.outputs.during(p.ctx, false, func(ctx context.Context) error {
 		result := w.handle(ctx, taskOf(task))
@@ -166,7 +170,7 @@ func (w *worker) attempt(ctx context.Context, p *workPlace, task *pb.Task) {
 	})
 }
 
-func (w *worker) report(ctx context.Context, task *pb.Task, err error) {
+func (w *worker) report(ctx context.Context, task *pb.Task, err error, isAbandoned bool) {
 	if errors.Is(err, ErrStop) || errors.Is(err, errNoReturn) {
 		w.stop(err)
 	}
@@ -175,6 +179,8 @@ func (w *worker) report(ctx context.Context, task *pb.Task, err error) {
 		w.settler.add(&pb.SettleRequest{Done: []string{task.GetId()}})
 	case ctx.Err() != nil:
 		w.stop(ctx.Err()) // first, so that this worker does not get the task again
+		w.settler.add(&pb.SettleRequest{Release: []string{task.GetId()}})
+	case isAbandoned && !errors.Is(err, errNoReturn):
 		w.settler.add(&pb.SettleRequest{Release: []string{task.GetId()}})
 	default:
 		if w.settler.add(failedTask(task.GetId(), err)); !isLater {
@@ -186,10 +192,35 @@ func (w *worker) report(ctx context.Context, task *pb.Task, err error) {
 	}
 }
 
+// watchLease cancels the handlers whenever the lease expires.
+func (w *worker) watchLease(ctx context.Context) {
+	for ; ctx.Err() == nil; sleep(ctx, workTick) {
+		if count := w.abandonIfExpired(); count > 0 {
+			w.client.logger.Warn("taffrail: no broker has answered for 10 s, so tasks are lost and may run twice; their handlers are told to end",
+				"queue", w.queue, "count", count)
+		}
+	}
+}
+
+func (w *worker) abandonIfExpired() int {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if !w.lease.hasExpired(time.Now()) {
+		return 0
+	}
+	return w.places.abandon()
+}
+
+func (w *worker) renewLease() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.lease.renew(time.Now())
+}
+
 func (w *worker) receive(response *pb.WorkResponse) {
 	defer w.endOpening()
 	for _, task := range w.accept(response) {
-		w.client.logger.Warn("taffrail: a task is lost, as after a timeout or a late success; its handler is told to end, and keeps its place until then",
+		w.client.logger.Warn("taffrail: a task is lost, as after a timeout, a disconnection or a late success; its handler is told to end, and keeps its place until then",
 			"queue", w.queue, "topic", task.GetTopic(), "partition", task.GetPartition(), "offset", task.GetRecord().GetOffset(), "attempt", task.GetAttempt())
 	}
 }
@@ -217,8 +248,8 @@ func (w *worker) accept(response *pb.WorkResponse) (lost []*pb.Task) {
 	return lost
 }
 
-// mayBeForgottenLocked returns the ids of running tasks that the queue may not know after a failover:
-// the lost ones, or all if it has dealt more than there is room for.
+// mayBeForgottenLocked returns the ids of running tasks that the queue may have forgotten:
+// the lost ones, or all after a break or if it has dealt more than there is room for.
 func (w *worker) mayBeForgottenLocked() []string {
 	var all, lost []string
 	for _, p := range w.places {
@@ -229,7 +260,7 @@ func (w *worker) mayBeForgottenLocked() []string {
 			lost = append(lost, p.task.GetId())
 		}
 	}
-	if len(all)+len(w.waiting) > len(w.places) {
+	if w.lease.takeDueReport() || len(all)+len(w.waiting) > len(w.places) {
 		return all
 	}
 	return lost
@@ -238,6 +269,7 @@ func (w *worker) mayBeForgottenLocked() []string {
 func (w *worker) onBreak() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.lease.onBreak(time.Now())
 	if w.releaseLocked(); w.err != nil {
 		w.endOpening()
 	}

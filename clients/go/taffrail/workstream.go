@@ -3,6 +3,7 @@
 package taffrail
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,18 +24,26 @@ const (
 	silentTicks = 10 // half of the lease. Ticks are counted, so that a pause of this process is no silence
 )
 
+var errStaleStream = errors.New("taffrail: the worker was paused")
+
 // read keeps a Work stream open, so that the worker keeps its tasks. It returns only a final error.
 func (w *worker) read(ctx context.Context, concurrency int) error {
 	request := &pb.WorkRequest{Queue: w.queue, MaxTasks: int32(concurrency), MaxMessageBytes: maxMessageBytes}
 	outage := &health{logger: w.client.logger, who: "worker of queue " + w.queue}
 	for failures, isOver := 0, false; !isOver; {
 		failure := w.client.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
-			isOver, err = readTasks(ctx, channel, request, func(response *pb.WorkResponse) {
-				failures = 0
-				outage.answered()
-				w.receive(response)
-			})
-			return err
+			for {
+				isOver, err = w.readTasks(ctx, channel, request, func() {
+					failures = 0
+					outage.answered()
+				})
+				if !errors.Is(err, errStaleStream) {
+					return err
+				}
+				// Another stream repeats the tasks that are still held (Q4). It shares the connection,
+				// because a lease that still lasts ends in 500 ms.
+				w.onBreak()
+			}
 		})
 		if ctx.Err() != nil {
 			return nil
@@ -52,7 +61,7 @@ func (w *worker) read(ctx context.Context, concurrency int) error {
 }
 
 // readTasks reads one stream. It reports whether the broker has ended it, because the worker has stopped.
-func readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRequest, receive func(*pb.WorkResponse)) (bool, error) {
+func (w *worker) readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRequest, answered func()) (bool, error) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	ctx, cancel := context.WithCancel(ctx)
@@ -69,8 +78,12 @@ func readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRe
 		var response *pb.WorkResponse
 		if response, err = stream.Recv(); err == nil {
 			ticks.Store(0)
+			if answered(); !w.renewLease() {
+				request.Resume = cmp.Or(request.GetResume(), response.GetResume())
+				return false, errStaleStream
+			}
 			request.Resume = response.GetResume()
-			if receive(response); response.GetEnding() {
+			if w.receive(response); response.GetEnding() {
 				return false, nil
 			}
 		}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"net"
+	"testing"
+	"time"
+
+	"google.golang.org/grpc"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+// A fakeQueue has one worker, whose only handler runs the task "first" until finish is closed.
+type fakeQueue struct {
+	pb.UnimplementedQueueServiceServer
+	t              *testing.T
+	worker         *worker
+	streams        chan fakeWorkStream
+	stream         fakeWorkStream
+	begun, reports chan string
+	finish         chan struct{}
+}
+
+type fakeWorkStream struct {
+	resume    string
+	responses chan *pb.WorkResponse // nil breaks the stream
+}
+
+func (q *fakeQueue) Work(request *pb.WorkRequest, stream pb.QueueService_WorkServer) error {
+	responses := make(chan *pb.WorkResponse, 10)
+	context.AfterFunc(stream.Context(), func() { responses <- nil })
+	q.streams <- fakeWorkStream{request.GetResume(), responses}
+	for {
+		if response := <-responses; response == nil || stream.Send(response) != nil {
+			return statusOf("UNAVAILABLE", "UNAVAILABLE", false).Err()
+		}
+	}
+}
+
+func (q *fakeQueue) Settle(_ context.Context, request *pb.SettleRequest) (*pb.SettleResponse, error) {
+	for kind, ids := range map[string][]string{"running": request.GetRunning(), "done": request.GetDone(), "release": request.GetRelease()} {
+		for _, id := range ids {
+			q.reports <- kind + " " + id
+		}
+	}
+	return &pb.SettleResponse{}, nil
+}
+
+func withFakeQueue(t *testing.T) *fakeQueue {
+	q := &fakeQueue{t: t, streams: make(chan fakeWorkStream, 10), begun: make(chan string, 10), reports: make(chan string, 10), finish: make(chan struct{})}
+	listener, server := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer()
+	pb.RegisterAdminServiceServer(server, &takenName{})
+	pb.RegisterQueueServiceServer(server, q)
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	client := must(Connect(t.Context(), listener.Addr().String()))
+	t.Cleanup(func() { must(0, client.Close(context.Background())) })
+	go client.Work(t.Context(), "mail", func(ctx context.Context, task *Task) error {
+		q.begun <- task.Record.Topic
+		await(ctx, q.finish, time.Minute)
+		return ctx.Err()
+	}, 1)
+	q.accept("")
+	q.send("a", "first")
+	expectEqual(t, nextOf(t, q.begun), "first")
+	client.mu.Lock()
+	defer client.mu.Unlock()
+	for w := range client.workers {
+		q.worker = w
+	}
+	return q
+}
+
+func nextOf[T any](t *testing.T, events chan T) (event T) {
+	t.Helper()
+	select {
+	case event = <-events:
+	case <-time.After(10 * time.Second):
+		t.Fatal("nothing has happened for 10 s")
+	}
+	return event
+}
+
+func (q *fakeQueue) accept(resume string) {
+	q.t.Helper()
+	q.stream = nextOf(q.t, q.streams)
+	expectEqual(q.t, q.stream.resume, resume)
+}
+
+func (q *fakeQueue) send(resume string, ids ...string) {
+	response := &pb.WorkResponse{Resume: resume}
+	for _, id := range ids {
+		response.Tasks = append(response.Tasks, &pb.Task{Id: id, Topic: id})
+	}
+	q.stream.responses <- response
+}
+
+func (q *fakeQueue) disconnect() {
+	q.stream.responses <- nil
+	q.accept("a")
+}
+
+// skip lets time pass for the worker's lease.
+func (q *fakeQueue) skip(d time.Duration) {
+	q.worker.mu.Lock()
+	defer q.worker.mu.Unlock()
+	l := &q.worker.lease
+	if l.event = l.event.Add(-d); !l.expiry.IsZero() {
+		l.expiry = l.expiry.Add(-d)
+	}
+}
+
+func TestAPausedWorkerBeginsNoWaitingOrBufferedTask(t *testing.T) {
+	q := withFakeQueue(t)
+	q.send("b", "waiting")
+	expectEqual(t, nextOf(t, q.reports), "running first")
+	q.skip(10 * time.Second)
+	close(q.finish)
+	expectEqual(t, nextOf(t, q.reports), "done first")
+	q.send("b")
+	q.send("c", "buffered")
+	expectEqual(t, nextOf(t, q.reports), "release waiting")
+	q.accept("b")
+	q.send("d", "fresh")
+	expectEqual(t, nextOf(t, q.begun), "fresh")
+}
+
+func TestADisconnectedWorkerCancelsItsHandlerAndSpendsNoAttempt(t *testing.T) {
+	q := withFakeQueue(t)
+	q.disconnect()
+	q.skip(10 * time.Second)
+	expectEqual(t, nextOf(t, q.reports), "release first")
+}
+
+func TestAWorkerThatReconnectsAsksForItsLossesAndKeepsOtherTasks(t *testing.T) {
+	q := withFakeQueue(t)
+	q.disconnect()
+	for range 2 {
+		q.skip(5 * time.Second)
+		q.send("a")
+		expectEqual(t, nextOf(t, q.reports), "running first")
+	}
+	expectEqual(t, q.worker.abandonIfExpired(), 0)
+	close(q.finish)
+	expectEqual(t, nextOf(t, q.reports), "done first")
+}
