@@ -138,6 +138,7 @@ export class Channel {
     method: DescMethodServerStreaming<I, O>,
     request: MessageInitShape<I>,
     receive: (response: MessageShape<O>) => void,
+    signal?: AbortSignal,
   ): Promise<void> {
     const decode = (received: Buffer): MessageShape<O> => fromBinary(method.output, received);
     const call = this.#client.makeServerStreamRequest(
@@ -147,6 +148,7 @@ export class Channel {
       request,
       this.metadata,
     );
+    signal?.addEventListener("abort", () => call.cancel());
     return this.#read(call, (response) => {
       if (!this.#cancelled) receive(response);
     });

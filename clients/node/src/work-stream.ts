@@ -14,14 +14,15 @@ import {
 import { Outage } from "./log.js";
 import type { Outputs } from "./outputs.js";
 
-const TICK_MS = 500;
+export const TICK_MS = 500;
 /** Half of the lease. Ticks are counted, so that a pause of this process is no silence. */
 const SILENT_TICKS = 10;
 
 export type Outcome = MessageInitShape<typeof SettleRequestSchema>;
 
 export interface TaskListener {
-  receive(response: WorkResponse): void;
+  /** Returns false if it ignores a stale response. */
+  receive(response: WorkResponse): boolean;
   /** Called when a stream has broken, so that the worker may have lost its tasks. */
   broken(): void;
 }
@@ -43,15 +44,35 @@ export async function readTasks(
       if (++ticks >= SILENT_TICKS) channel.cancel("the broker stopped responding");
     }, TICK_MS);
     return new Promise<boolean>((resolve, reject) => {
-      const request = { ...terms, resume, maxMessageBytes: MAX_MESSAGE_BYTES };
-      const ended = channel.responses(QueueService.method.work, request, (response) => {
-        [ticks, failures, resume] = [0, 0, response.resume];
-        connection.reached();
-        outage.reached(performance.now());
-        listener.receive(response);
-        if (response.ending) resolve(true);
-      });
-      ended.then(() => resolve(false), reject);
+      const open = (former?: AbortController): void => {
+        const own = new AbortController();
+        let isStale = false;
+        const receive = (response: WorkResponse): void => {
+          if (isStale) return;
+          former?.abort(); // only now, because a lease ends 500 ms after its last stream
+          [ticks, failures] = [0, 0];
+          connection.reached();
+          outage.reached(performance.now());
+          if (!listener.receive(response)) {
+            listener.broken();
+            resume ||= response.resume;
+            open(own); // it repeats the tasks that are still held (Q4)
+            isStale = true;
+            return;
+          }
+          resume = response.resume;
+          if (response.ending) resolve(true);
+        };
+        const request = { ...terms, resume, maxMessageBytes: MAX_MESSAGE_BYTES };
+        void channel
+          .responses(QueueService.method.work, request, receive, own.signal)
+          .then(
+            () => isStale || resolve(false),
+            (error: Error) => isStale || reject(error),
+          )
+          .finally(() => former?.abort()); // closing the channel cancels only its newest call
+      };
+      open();
     }).finally(() => clearInterval(watch));
   };
 

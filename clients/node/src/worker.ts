@@ -7,18 +7,18 @@ import type { Connection } from "./connection.js";
 import { withCauses } from "./errors.js";
 import type { ConsumedRecord as WireRecord } from "./generated/taffrail/v1/log_service_pb.js";
 import type { Task as WireTask, WorkResponse } from "./generated/taffrail/v1/queue_service_pb.js";
+import { Lease, LEASE_MS } from "./lease.js";
 import { summary, withStack } from "./log.js";
 import { noteOrigin } from "./origins.js";
 import type { Outputs } from "./outputs.js";
 import { isRejection, NotThrown, retryLaterIn } from "./policy.js";
 import type { ConsumedRecord } from "./records.js";
 import { onAbort, Signal } from "./waiting.js";
-import { type Outcome, readTasks, Settler, type TaskListener } from "./work-stream.js";
+import { type Outcome, readTasks, Settler, type TaskListener, TICK_MS } from "./work-stream.js";
 
 const MAX_ERROR_CHARACTERS = 512;
 const MAX_DELAY_MS = 365 * 86_400_000;
 const OPEN_MS = 5_000;
-const LEASE_MS = 10_000;
 /** Time for which handlers may keep the event loop, before outcomes and pings get their turn. */
 const TURN_MS = 100;
 const MAX_REPORT_MS = 1_000;
@@ -29,8 +29,8 @@ export interface Task {
   /** From 1. */
   readonly attempt: number;
   /**
-   * Aborted when the queue has taken the task away, as after its timeout. If the handler has read this property,
-   * the attempt then fails even if the handler returns.
+   * Aborted when the task is lost, as after the queue's timeout or 10 s without a broker. If the handler has
+   * read this property, the attempt then fails even if the handler returns.
    */
   readonly signal: AbortSignal;
 }
@@ -42,6 +42,9 @@ export class Worker implements TaskListener {
   readonly #settler: Settler;
   readonly #waiting: WireTask[] = [];
   readonly #running = new Map<WireTask, AbortController>();
+  /** Lost without the word of the queue, which may still hold them. */
+  readonly #abandoned = new WeakSet<WireTask>();
+  readonly #lease = new Lease();
   #resume = "";
   /** True while the broker may deal tasks, but `stop` lacks a token. */
   #isOpening = true;
@@ -74,10 +77,12 @@ export class Worker implements TaskListener {
       this.#fail(error);
     });
     const pauses = this.#watchPauses();
+    const expiry = setInterval(() => this.#heedLease(), TICK_MS);
     while (!this.#stopping) await this.#changed.wait(Infinity);
     this.#warnOfLostHandlers();
     while (this.#running.size > 0) await this.#changed.wait(Infinity);
     clearInterval(pauses);
+    clearInterval(expiry);
     for (const end = performance.now() + OPEN_MS; this.#isOpening && performance.now() < end;)
       await this.#changed.wait(Math.max(0, end - performance.now()));
     await this.#settler.finish();
@@ -105,7 +110,20 @@ export class Worker implements TaskListener {
     }, 1_000);
   }
 
-  receive(response: WorkResponse): void {
+  #heedLease(): void {
+    if (!this.#lease.hasExpired()) return;
+    const held = [...this.#running].filter(([, loss]) => !loss.signal.aborted);
+    if (held.length === 0) return;
+    const why = `queue ${this.queue}: no broker has answered for 10 s, so ${held.length} tasks are lost`;
+    this.connection.log.warn(`${why} and may run twice. Their handlers are told to end`);
+    for (const [task, loss] of held) {
+      this.#abandoned.add(task);
+      loss.abort(new Error(why));
+    }
+  }
+
+  receive(response: WorkResponse): boolean {
+    if (!this.#lease.renew()) return false;
     if (this.#stopping && !this.#resume) this.#settler.add({ stop: response.resume });
     [this.#resume, this.#isOpening] = [response.resume, false];
     if (response.lost.length > 0) this.#release();
@@ -114,12 +132,14 @@ export class Worker implements TaskListener {
     if (this.#stopping) this.stop();
     this.#reportRunning();
     void this.#begin();
+    return true;
   }
 
-  /** Names the tasks that a failover makes the queue forget: the lost ones, or all if it has dealt too many. */
+  /** Names the tasks that the queue may have forgotten: the lost ones, or all after a break or an overload. */
   #reportRunning(): void {
     const isOverloaded = this.#running.size + this.#waiting.length > this.concurrency;
-    const named = [...this.#running].filter(([, loss]) => isOverloaded || loss.signal.aborted);
+    const namesAll = this.#lease.takeDueReport() || isOverloaded;
+    const named = [...this.#running].filter(([, loss]) => namesAll || loss.signal.aborted);
     if (named.length === 0) return;
     this.#settler.add({ running: named.map(([task]) => task.id), resume: this.#resume });
   }
@@ -129,13 +149,14 @@ export class Worker implements TaskListener {
     const again = new Set(tasks.map(placeOf));
     for (const [task, loss] of this.#running) {
       if (!(lost.includes(task.id) || again.has(placeOf(task))) || loss.signal.aborted) continue;
-      const why = `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} is lost, as after a timeout or a late success`;
+      const why = `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} is lost, as after a timeout, a disconnection or a late success`;
       this.connection.log.warn(`${why}. Its handler is told to end, and keeps its place until then`);
       loss.abort(new Error(why));
     }
   }
 
   broken(): void {
+    this.#lease.broken();
     this.#release();
     if (this.#stopping) this.#isOpening = false;
     this.#changed.notify();
@@ -151,7 +172,7 @@ export class Worker implements TaskListener {
     if (this.#isBeginning) return;
     this.#isBeginning = true;
     let turnEnd = performance.now() + TURN_MS;
-    for (let task; this.#running.size < this.concurrency && (task = this.#waiting.shift());) {
+    for (let task; (task = this.#next());) {
       void this.#serve(task);
       await Promise.resolve(); // from a microtask, the next tick follows all other microtasks
       await new Promise((resolve) => process.nextTick(resolve));
@@ -160,6 +181,11 @@ export class Worker implements TaskListener {
       turnEnd = performance.now() + TURN_MS;
     }
     this.#isBeginning = false;
+  }
+
+  #next(): WireTask | undefined {
+    const mayBegin = this.#waiting.length > 0 && this.#running.size < this.concurrency;
+    return mayBegin && !this.#lease.isStale() ? this.#waiting.shift() : undefined;
   }
 
   /** Waits for the outcomes so far to be sent, which takes several turns. The next handler may block too. */
@@ -196,6 +222,8 @@ export class Worker implements TaskListener {
     } catch (thrown) {
       if (withCauses(thrown).some((each) => each instanceof WrongUse && !(each instanceof NotThrown))) {
         this.#fail(thrown); // the attempt counts, so that one record cannot end all workers forever
+      } else if (this.#abandoned.has(task)) {
+        return { release: [task.id] };
       } else if (!retryLaterIn(thrown)) {
         this.connection.log.tally(`attempts of queue ${this.queue}`, 1, (count) => {
           const others = count > 1 ? `, the last of ${count} failed attempts` : "";

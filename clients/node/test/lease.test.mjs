@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tests a worker that is paused or disconnected while its only handler runs the task "first".
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { test } from "node:test";
+import { promisify } from "node:util";
+import { create, fromBinary, toBinary } from "@bufbuild/protobuf";
+import { Server, ServerCredentials, status } from "@grpc/grpc-js";
+import { connect } from "taffrail";
+import { AdminService } from "../build/generated/taffrail/v1/admin_service_pb.js";
+import { QueueService } from "../build/generated/taffrail/v1/queue_service_pb.js";
+import { until } from "./support.mjs";
+
+function serve(server, { parent, name, input, output }, kind, handle) {
+  const encode = (response) => Buffer.from(toBinary(output, create(output, response)));
+  server.register(`/${parent.typeName}/${name}`, handle, encode, (bytes) => fromBinary(input, bytes), kind);
+}
+
+async function next(events) {
+  await until(() => events.length > 0);
+  return events.shift();
+}
+
+function send(stream, resume, ...ids) {
+  stream.write({ resume, tasks: ids.map((id) => ({ id, topic: id, record: {} })) });
+}
+
+function skip(t, clock, ms) {
+  const now = clock.now.bind(clock);
+  t.mock.method(clock, "now", () => now() + ms);
+}
+
+async function withFakeQueue(t) {
+  const [server, finish, streams, reports, begun] = [new Server(), new AbortController(), [], [], []];
+  serve(server, AdminService.method.listTopics, "unary", (_, answer) => answer(null, {}));
+  serve(server, QueueService.method.work, "serverStream", (stream) => streams.push(stream));
+  serve(server, QueueService.method.settle, "unary", ({ request }, answer) => {
+    for (const kind of ["running", "done", "release"])
+      reports.push(...request[kind].map((id) => `${kind} ${id}`));
+    answer(null, {});
+  });
+  const port = await promisify(server.bindAsync).call(
+    server,
+    "127.0.0.1:0",
+    ServerCredentials.createInsecure(),
+  );
+  const client = await connect(`127.0.0.1:${port}`, { warn() {} });
+  const finished = once(finish.signal, "abort");
+  const working = client.work("mail", async ({ record, signal }) => {
+    begun.push(record.topic);
+    await Promise.race([finished, once(signal, "abort")]);
+  });
+  t.after(async () => {
+    finish.abort();
+    await Promise.all([client.close(), working]).finally(() => server.forceShutdown());
+  });
+  const stream = await next(streams);
+  send(stream, "a", "first");
+  assert.equal(await next(begun), "first");
+  const disconnect = () => {
+    stream.emit("error", { code: status.UNAVAILABLE });
+    return next(streams);
+  };
+  return { stream, streams, reports, begun, disconnect, finish: () => finish.abort() };
+}
+
+for (const [state, clock] of Object.entries({ paused: performance, suspended: Date })) {
+  test(`a ${state} worker begins no waiting or buffered task`, async (t) => {
+    const { stream, streams, reports, begun, finish } = await withFakeQueue(t);
+    send(stream, "b", "waiting");
+    assert.equal(await next(reports), "running first");
+    skip(t, clock, 10_000);
+    finish();
+    assert.equal(await next(reports), "done first");
+    send(stream, "b");
+    send(stream, "c", "buffered");
+    assert.equal(await next(reports), "release waiting");
+    const second = await next(streams);
+    assert.equal(second.request.resume, "b");
+    send(second, "d", "fresh");
+    assert.equal(await next(begun), "fresh");
+    await until(() => stream.cancelled);
+    assert.equal(second.cancelled, false);
+  });
+}
+
+test("a disconnected worker aborts its handler and spends no attempt", async (t) => {
+  const { reports, disconnect } = await withFakeQueue(t);
+  await disconnect();
+  skip(t, performance, 10_000);
+  assert.equal(await next(reports), "release first");
+});
+
+test("a worker that reconnects asks for its losses and keeps other tasks", async (t) => {
+  const { reports, disconnect, finish } = await withFakeQueue(t);
+  const second = await disconnect();
+  skip(t, performance, 5_000);
+  for (let i = 0; i < 2; i++) {
+    send(second, "a");
+    assert.equal(await next(reports), "running first");
+  }
+  finish();
+  assert.equal(await next(reports), "done first");
+});
