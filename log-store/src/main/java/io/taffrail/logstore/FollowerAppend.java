@@ -23,13 +23,13 @@ final class FollowerAppend {
     private final ByteBuffer entries;
     private final int bytes;
     private final List<EntryHeader> headers = new ArrayList<>(1);
-    private final List<OffsetAndEpoch> epochStarts = new ArrayList<>(1);
+    private int lastEpoch = Integer.MIN_VALUE;
     private long endOffset;
     private boolean hasOnlyMarkers = true;
 
     FollowerAppend(TopicPartition partition, ByteBuffer entries) {
         this.partition = partition;
-        this.entries = entries.position() == 0 ? entries : entries.slice();
+        this.entries = entries.slice();
         this.bytes = entries.remaining();
     }
 
@@ -50,13 +50,7 @@ final class FollowerAppend {
             if (check != EntryCheck.VALID || !rises(at)) {
                 return Optional.of(new BadEntry(at, check));
             }
-            int epoch = RecordBatchLayout.leaderEpoch(entries, at);
-            if (epochStarts.isEmpty() || epoch > lastEpoch()) {
-                // The epoch begins where the entry before it ends. Its own first entry may begin
-                // later, because the leader's compaction can remove the first entries of an epoch,
-                // but never the last one.
-                epochStarts.add(new OffsetAndEpoch(endOffset, epoch));
-            }
+            lastEpoch = RecordBatchLayout.leaderEpoch(entries, at);
             headers.add(new EntryHeader(entries, at));
             hasOnlyMarkers &= Markers.isMarker(entries, at);
             endOffset = RecordBatchLayout.endOffset(entries, at);
@@ -67,12 +61,11 @@ final class FollowerAppend {
 
     private boolean rises(int at) {
         return RecordBatchLayout.baseOffset(entries, at) >= endOffset
-                && (epochStarts.isEmpty()
-                        || RecordBatchLayout.leaderEpoch(entries, at) >= lastEpoch());
+                && RecordBatchLayout.leaderEpoch(entries, at) >= lastEpoch;
     }
 
-    private int lastEpoch() {
-        return epochStarts.get(epochStarts.size() - 1).leaderEpoch();
+    int lastEpoch() {
+        return lastEpoch;
     }
 
     boolean hasOnlyMarkers() {
@@ -85,12 +78,24 @@ final class FollowerAppend {
 
     /** Returns the leader epoch of the first entry. */
     int firstEpoch() {
-        return epochStarts.get(0).leaderEpoch();
+        return RecordBatchLayout.leaderEpoch(entries, 0);
     }
 
     /** Returns each leader epoch that begins in the run, with its first offset. */
-    List<OffsetAndEpoch> epochStarts() {
-        return epochStarts;
+    List<OffsetAndEpoch> epochStarts(long from) {
+        List<OffsetAndEpoch> starts = new ArrayList<>();
+        long offset = from;
+        for (EntryHeader header : headers) {
+            int epoch = RecordBatchLayout.leaderEpoch(entries, header.at());
+            if (starts.isEmpty() || epoch > starts.get(starts.size() - 1).leaderEpoch()) {
+                // The epoch begins where the entry before it ends. Its own first entry may begin
+                // later, because the leader's compaction can remove the first entries of an epoch,
+                // but never the last one.
+                starts.add(new OffsetAndEpoch(offset, epoch));
+            }
+            offset = RecordBatchLayout.endOffset(entries, header.at());
+        }
+        return starts;
     }
 
     long firstAppendTimeMs() {

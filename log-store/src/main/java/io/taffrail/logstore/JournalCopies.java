@@ -35,6 +35,7 @@ final class JournalCopies {
     private final Runnable onDurable;
     private final Link link = new Link(this);
     private volatile long durableEndOffset;
+    private JournalRecord.Log log; // needs the log's lock; null before the first copy
 
     // Guarded by this
     private final Deque<Copy> pending = new ArrayDeque<>(0);
@@ -152,8 +153,9 @@ final class JournalCopies {
             }
             entries = Stream.concat(Stream.of(earlier.flip()), entries.stream()).toList();
         }
-        JournalRecord.Log log =
-                new JournalRecord.Log(partition.topicId(), partition.partition(), key);
+        if (log == null || log.key() != key) {
+            log = new JournalRecord.Log(partition.topicId(), partition.partition(), key);
+        }
         JournalRecord.Draft record =
                 new JournalRecord.Draft(
                         log, active.baseOffset(), from, active.endOffset(), entries);

@@ -15,7 +15,6 @@ import io.taffrail.model.batch.Markers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -121,8 +120,10 @@ final class LogWriter {
             if (!append.hasOnlyMarkers()) {
                 requireRoom(append.bytes());
             }
-            for (OffsetAndEpoch start : append.epochStarts()) {
-                beginEpoch(start.leaderEpoch(), start.offset());
+            if (append.lastEpoch() > epochs.latest().orElse(-1)) {
+                for (OffsetAndEpoch start : append.epochStarts(from)) {
+                    beginEpoch(start.leaderEpoch(), start.offset());
+                }
             }
             // By the clock, each run of old entries would get a segment of its own.
             rollIfDue(append.bytes(), append.endOffset(), append.firstAppendTimeMs());
@@ -196,15 +197,15 @@ final class LogWriter {
         }
     }
 
+    /** Writes buffers that begin at position 0, and leaves them so. */
     private void write(ByteBuffer[] bytes, List<Segment.EntryHeader> headers) throws IOException {
         Segment active = segments.active();
-        ByteBuffer[] consumed = new ByteBuffer[bytes.length];
-        Arrays.setAll(consumed, index -> bytes[index].duplicate());
+
         if (hasTransactions(headers)) {
             unnotedOffset = active.endOffset();
         }
         try {
-            active.append(consumed, headers);
+            active.append(bytes, headers);
             for (Segment.EntryHeader header : headers) {
                 producers.stored(header.buffer(), header.at());
             }
@@ -213,6 +214,9 @@ final class LogWriter {
             throw e;
         } finally {
             unnotedOffset = Long.MAX_VALUE;
+        }
+        for (ByteBuffer written : bytes) {
+            written.rewind();
         }
         onWritten.accept(bytes);
     }

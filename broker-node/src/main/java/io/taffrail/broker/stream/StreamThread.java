@@ -3,6 +3,7 @@ package io.taffrail.broker.stream;
 
 import io.netty.util.concurrent.EventExecutor;
 import io.netty.util.concurrent.FastThreadLocal;
+import io.netty.util.internal.PlatformDependent;
 import io.netty.util.internal.ThreadExecutorMap;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -28,13 +29,18 @@ public final class StreamThread implements Executor {
 
     private final Executor executor;
     private final EventExecutor loop; // null if the executor is not an event loop
-    private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
+    private final Queue<Runnable> tasks;
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private final Runnable scheduling = this::schedule;
 
     private StreamThread(Executor executor, EventExecutor loop) {
         this.executor = executor;
         this.loop = loop;
+        // Netty's queue allocates nothing for a task, but is too large for a single call.
+        this.tasks =
+                executor instanceof EventExecutor
+                        ? PlatformDependent.newMpscQueue()
+                        : new ConcurrentLinkedQueue<>();
     }
 
     /**

@@ -31,6 +31,7 @@ public final class LeaderEpochs {
 
     private final SmallFile file;
     private volatile NavigableMap<Integer, Long> startOffsets;
+    private volatile OptionalInt lastAnswer = OptionalInt.of(0);
     private Map<Integer, Long> stored; // guarded by this
 
     private LeaderEpochs(SmallFile file, NavigableMap<Integer, Long> startOffsets) {
@@ -118,19 +119,29 @@ public final class LeaderEpochs {
     /** Returns the newest epoch, or empty if nothing was ever appended. */
     public OptionalInt latest() {
         NavigableMap<Integer, Long> current = startOffsets;
-        return current.isEmpty() ? OptionalInt.empty() : OptionalInt.of(current.lastKey());
+        return current.isEmpty() ? OptionalInt.empty() : present(current.lastKey());
+    }
+
+    /** Returns the same object while the epoch stays the same, because each append asks. */
+    private OptionalInt present(int epoch) {
+        OptionalInt answer = lastAnswer;
+        if (answer.getAsInt() != epoch) {
+            answer = OptionalInt.of(epoch);
+            lastAnswer = answer;
+        }
+        return answer;
     }
 
     /** Returns the epoch in which the entry at {@code offset} was written. */
     public OptionalInt epochOf(long offset) {
-        OptionalInt found = OptionalInt.empty();
+        Integer found = null;
         for (Map.Entry<Integer, Long> entry : startOffsets.entrySet()) {
             if (entry.getValue() > offset) {
                 break;
             }
-            found = OptionalInt.of(entry.getKey());
+            found = entry.getKey();
         }
-        return found;
+        return found == null ? OptionalInt.empty() : present(found);
     }
 
     /**

@@ -173,7 +173,8 @@ public final class ProducerStates {
 
     /** Makes a producer the most recent one. Returns whether it is new and had no reservation. */
     synchronized boolean put(long producerId, ProducerState state) {
-        ProducerState before = byId.remove(producerId);
+        // The removal moves it to the end, where a single producer is already.
+        ProducerState before = byId.size() == 1 ? byId.get(producerId) : byId.remove(producerId);
         abortedWriters.remove(producerId);
         byId.put(producerId, state);
         peakSize = Math.max(peakSize, byId.size());

@@ -2,15 +2,21 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.ReplicateRequest;
+import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.broker.stream.ServerStream;
 import io.taffrail.broker.stream.SlotPump;
 import io.taffrail.broker.stream.StreamResponse;
 
-/** Parts of a feed that its slots use. */
+/**
+ * Parts of a feed that its slots use.
+ *
+ * @param runHeader builder that each run clears and uses again
+ */
 record FeedParts(
         FeedServices services,
         ServerStream<ReplicateRequest, StreamResponse> stream,
         SlotPump pump,
         FeedCredit credit,
         CatchUpOrder order,
-        FeedMarks marks) {}
+        FeedMarks marks,
+        ReplicateResponse.Builder runHeader) {}

@@ -384,7 +384,8 @@ final class FeedSlot implements SlotPump.Slot {
 
     private void send(Outcome.Run run) {
         ReplicateResponse.Builder header =
-                state().setFromOffset(run.fromOffset())
+                addressed(feed.runHeader().clear())
+                        .setFromOffset(run.fromOffset())
                         .setNextOffset(run.nextOffset())
                         .setLeaderEpoch(leaderEpoch);
         if (carriesMarks(run)) {
@@ -415,7 +416,11 @@ final class FeedSlot implements SlotPump.Slot {
     }
 
     private ReplicateResponse.Builder state() {
-        return ReplicateResponse.newBuilder().setSlot(number()).setSubscription(subscription());
+        return addressed(ReplicateResponse.newBuilder());
+    }
+
+    private ReplicateResponse.Builder addressed(ReplicateResponse.Builder message) {
+        return message.setSlot(number()).setSubscription(subscription());
     }
 
     // The end

@@ -7,6 +7,7 @@ import io.grpc.ServerCall;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.ReplicaStreamOpen;
 import io.taffrail.api.internal.v1.ReplicateRequest;
+import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionAck;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
@@ -68,7 +69,8 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
                         pump,
                         new FeedCredit(pump),
                         new CatchUpOrder(),
-                        new FeedMarks(pump));
+                        new FeedMarks(pump),
+                        ReplicateResponse.newBuilder());
     }
 
     /** Starts to serve a call. */

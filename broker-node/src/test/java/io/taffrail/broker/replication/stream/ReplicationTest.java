@@ -97,8 +97,8 @@ class ReplicationTest {
             source.append(100, i);
             awaitAcknowledged(source);
         }
-        // Each run has marks. The last tick may have been in progress.
-        assertThat(target.marks().size() - before).isLessThanOrEqualTo(20 + 1);
+        // The last tick may have been in progress.
+        assertThat(target.marks().size() - before).isLessThanOrEqualTo(1);
         assertThat(target.log().highWatermark()).isLessThan(21);
 
         target.setHasReaders(true);
