@@ -27,12 +27,14 @@ type fakeQueue struct {
 type fakeWorkStream struct {
 	resume    string
 	responses chan *pb.WorkResponse // nil breaks the stream
+	ended     chan bool
 }
 
 func (q *fakeQueue) Work(request *pb.WorkRequest, stream pb.QueueService_WorkServer) error {
 	responses := make(chan *pb.WorkResponse, 10)
-	context.AfterFunc(stream.Context(), func() { responses <- nil })
-	q.streams <- fakeWorkStream{request.GetResume(), responses}
+	ended := make(chan bool, 1)
+	context.AfterFunc(stream.Context(), func() { ended <- true; responses <- nil })
+	q.streams <- fakeWorkStream{request.GetResume(), responses, ended}
 	for {
 		if response := <-responses; response == nil || stream.Send(response) != nil {
 			return statusOf("UNAVAILABLE", "UNAVAILABLE", false).Err()
@@ -123,9 +125,12 @@ func TestAPausedWorkerBeginsNoWaitingOrBufferedTask(t *testing.T) {
 	q.send("b")
 	q.send("c", "buffered")
 	expectEqual(t, nextOf(t, q.reports), "release waiting")
+	stale := q.stream
 	q.accept("b")
+	expectEqual(t, len(stale.ended), 0) // it keeps the lease
 	q.send("d", "fresh")
 	expectEqual(t, nextOf(t, q.begun), "fresh")
+	nextOf(t, stale.ended)
 }
 
 func TestADisconnectedWorkerCancelsItsHandlerAndSpendsNoAttempt(t *testing.T) {

@@ -32,16 +32,22 @@ func (w *worker) read(ctx context.Context, concurrency int) error {
 	outage := &health{logger: w.client.logger, who: "worker of queue " + w.queue}
 	for failures, isOver := 0, false; !isOver; {
 		failure := w.client.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
+			ctx, endAll := context.WithCancel(ctx)
+			defer endAll()
+			endStale := func() {}
 			for {
-				isOver, err = w.readTasks(ctx, channel, request, func() {
+				own, end := context.WithCancel(ctx)
+				isOver, err = w.readTasks(own, end, channel, request, func() {
+					endStale()
 					failures = 0
 					outage.answered()
 				})
 				if !errors.Is(err, errStaleStream) {
 					return err
 				}
-				// Another stream repeats the tasks that are still held (Q4). It shares the connection,
-				// because a lease that still lasts ends in 500 ms.
+				// Another stream repeats the tasks that are still held (Q4). This one keeps the lease
+				// until that answers.
+				endStale = end
 				w.onBreak()
 			}
 		})
@@ -61,16 +67,19 @@ func (w *worker) read(ctx context.Context, concurrency int) error {
 }
 
 // readTasks reads one stream. It reports whether the broker has ended it, because the worker has stopped.
-func (w *worker) readTasks(ctx context.Context, channel *grpc.ClientConn, request *pb.WorkRequest, answered func()) (bool, error) {
+// It calls end, which cancels ctx, if the broker is silent.
+func (w *worker) readTasks(ctx context.Context, end func(), channel *grpc.ClientConn, request *pb.WorkRequest, answered func()) (bool, error) {
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
+	watch, stopWatch := context.WithCancel(ctx)
+	defer stopWatch()
 	var ticks atomic.Int32
 	watching.Go(func() {
-		defer cancel()
-		for ctx.Err() == nil && ticks.Add(1) <= silentTicks {
-			sleep(ctx, workTick)
+		for watch.Err() == nil && ticks.Add(1) <= silentTicks {
+			sleep(watch, workTick)
+		}
+		if watch.Err() == nil {
+			end()
 		}
 	})
 	stream, err := pb.NewQueueServiceClient(channel).Work(ctx, proto.CloneOf(request))

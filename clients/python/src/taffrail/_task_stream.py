@@ -64,17 +64,20 @@ class TaskStream:
             self._silent_ticks = 0
             work = QueueServiceStub(channel).Work
             self._call = work(self._request, metadata=connection.headers)
+            stale: Any = None
             while not self._closed.is_set() and (response := next(self._call, None)) is not None:
                 self._silent_ticks = self._failures = 0
+                if stale:
+                    stale.cancel()
+                    stale = None
                 connection.on_answer()
                 self._outage.recovered()
                 if not receive(response):
-                    # Another stream repeats the tasks that are still held (Q4). It shares the
-                    # connection, because a lease that still lasts ends 500 ms after this one.
+                    # Another stream repeats the tasks that are still held (Q4). This one keeps
+                    # the lease until that answers.
                     broken()
                     self._request.resume = self._request.resume or response.resume
                     stale, self._call = self._call, work(self._request, metadata=connection.headers)
-                    stale.cancel()
                     continue
                 self._request.resume = response.resume
                 if response.ending:

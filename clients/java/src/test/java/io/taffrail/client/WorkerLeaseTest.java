@@ -118,10 +118,13 @@ class WorkerLeaseTest {
         send("c", "buffered");
 
         expect(reports, "release waiting");
+        var stale = (ServerCallStreamObserver<WorkResponse>) stream.responses();
         stream = streams.take();
         assertThat(stream.resume()).isEqualTo("b");
+        assertThat(stale.isCancelled()).as("the stream that keeps the lease has ended").isFalse();
         send("d", "fresh");
         expect(begun, "fresh");
+        Conditions.await("the stale stream ends", stale::isCancelled);
     }
 
     @Test

@@ -56,6 +56,10 @@ final class TaskStream {
     private final RetryDelays backoff = new RetryDelays();
     private final OutageLog outage;
     private StreamCall<WorkRequest, WorkResponse> call; // null if there is none
+
+    /** Stream that keeps the lease until its replacement answers, or null. */
+    private StreamCall<WorkRequest, WorkResponse> stale;
+
     private HostPort address; // of the newest stream
     private int streams; // number of the newest one
     private int silentTicks;
@@ -103,6 +107,7 @@ final class TaskStream {
         if (stream != streams || call == null) {
             return;
         }
+        cancelStale();
         if (request.getResume().isEmpty()) {
             learnBrokers();
             request.setResume(response.getResume()); // names the worker, even if it is stale
@@ -113,8 +118,7 @@ final class TaskStream {
         failure = Optional.empty();
         if (!listener.onResponse(response)) {
             listener.onBreak();
-            call.cancel("the worker was paused");
-            // The same connection, because a lease that still lasts ends in 500 ms.
+            stale = call;
             connect(address);
             return;
         }
@@ -137,6 +141,7 @@ final class TaskStream {
         if (stream != streams || call == null) {
             return;
         }
+        cancelStale();
         call = null;
         if (why.isNormalEnd()) {
             return;
@@ -158,6 +163,13 @@ final class TaskStream {
         }
     }
 
+    private void cancelStale() {
+        if (stale != null) {
+            stale.cancel("the worker was paused");
+            stale = null;
+        }
+    }
+
     private synchronized void tick() {
         if (closed) {
             return;
@@ -173,6 +185,7 @@ final class TaskStream {
 
     synchronized void close() {
         closed = true;
+        cancelStale();
         if (call != null) {
             call.cancel("the worker has ended");
             call = null;
