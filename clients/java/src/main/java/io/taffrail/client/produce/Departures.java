@@ -115,6 +115,10 @@ final class Departures {
             waiting.remove(partition);
             waiting.put(partition, openSinceNanos);
         }
+        if ((known == null || known != openSinceNanos) && isHurried(openSinceNanos)) {
+            hurriedNanos =
+                    OptionalLong.of(nanoTime.getAsLong()); // for the younger batches before it
+        }
         lookAt(dueNanos(openSinceNanos, isHeld()));
     }
 
@@ -186,8 +190,12 @@ final class Departures {
         return batches >= IN_FLIGHT && waiting.size() > 1;
     }
 
+    private boolean isHurried(long sinceNanos) {
+        return hurriedNanos.isPresent() && hurriedNanos.getAsLong() - sinceNanos >= 0;
+    }
+
     private long dueNanos(long sinceNanos, boolean awaitsAnswer) {
-        boolean hurried = hurriedNanos.isPresent() && hurriedNanos.getAsLong() - sinceNanos >= 0;
+        boolean hurried = isHurried(sinceNanos);
         boolean afterPause =
                 lingerIsShort && unanswered.isEmpty() && sinceNanos - lastSentNanos >= lingerNanos;
         long silenceNanos = Math.max(0, answeredNanos - sinceNanos) + LONGEST_SILENCE_NANOS;

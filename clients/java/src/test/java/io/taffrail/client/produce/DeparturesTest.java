@@ -297,4 +297,18 @@ class DeparturesTest {
 
         assertThat(departed).containsExactly("a at 1", "b at 7");
     }
+
+    @Test
+    void aHurriedBatchThatComesLateDoesNotLingerBehindYoungerOnes() {
+        departures = departures(Duration.ofHours(1));
+        Batch late = new Batch("late");
+        departures.hurry(0);
+        startAt(2, "young").bytes = 1_000;
+        runUntil(3);
+
+        departures.add(late, 0);
+        runUntil(100);
+
+        assertThat(departed).containsExactly("young at 3", "late at 3");
+    }
 }
