@@ -16,8 +16,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Pattern;
 
 /**
- * Interceptor that knows the calls which the server has not closed yet, so that a stop waits only
- * for those that need it. Thread-safe.
+ * Interceptor that knows the calls in progress, so that a stop waits only for those that need it.
+ * Thread-safe.
  */
 public final class OpenCalls implements ServerInterceptor {
     /**
@@ -34,20 +34,25 @@ public final class OpenCalls implements ServerInterceptor {
         boolean isUnary = call.getMethodDescriptor().getType() == MethodDescriptor.MethodType.UNARY;
         ServerCall<Q, R> known = isUnary ? new EndableCall<>(call) : call;
         open.add(known);
-        ServerCall<Q, R> watched =
-                new SimpleForwardingServerCall<>(known) {
-                    @Override
-                    public void close(Status status, Metadata trailers) {
-                        open.remove(known);
-                        super.close(status, trailers);
-                    }
-                };
+
         try {
-            return forgettingAtItsEnd(known, next.startCall(watched, headers));
+            return forgettingAtItsEnd(
+                    known, next.startCall(isUnary ? known : forgottenAtClose(call), headers));
         } catch (RuntimeException | Error e) {
             open.remove(known);
             throw e;
         }
+    }
+
+    /** A stream with unread responses does not complete while its client is paused. */
+    private <Q, R> ServerCall<Q, R> forgottenAtClose(ServerCall<Q, R> stream) {
+        return new SimpleForwardingServerCall<>(stream) {
+            @Override
+            public void close(Status status, Metadata trailers) {
+                open.remove(stream);
+                super.close(status, trailers);
+            }
+        };
     }
 
     private <Q> ServerCall.Listener<Q> forgettingAtItsEnd(

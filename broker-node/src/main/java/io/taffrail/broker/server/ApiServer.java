@@ -335,7 +335,7 @@ public final class ApiServer implements AutoCloseable {
     private boolean awaitCallsAndClients() throws InterruptedException {
         boolean hadCalls = true; // at the start of the step
         for (long leftMs = limits.stopGrace().toMillis();
-                hadCalls && leftMs > 0;
+                (hadCalls || openCalls.count() > 0) && leftMs > 0;
                 leftMs -= STOP_STEP.toMillis()) {
             hadCalls = openCalls.count() > 0;
             if (server.awaitTermination(

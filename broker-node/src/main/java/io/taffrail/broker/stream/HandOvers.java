@@ -25,7 +25,10 @@ public final class HandOvers {
         }
     }
 
-    /** Returns an executor that passes each task to {@code threads} as a hand-over. */
+    /**
+     * Returns an executor that passes each task to {@code threads} as a hand-over. So work that
+     * runs {@link #together} must not wait for such a task.
+     */
     public static Executor to(Executor threads) {
         return task -> submit(() -> threads.execute(task));
     }
