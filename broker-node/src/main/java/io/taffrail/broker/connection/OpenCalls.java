@@ -77,7 +77,7 @@ public final class OpenCalls implements ServerInterceptor {
      * controller that may have been this node.
      */
     public void endRepeatable() {
-        for (ServerCall<?, ?> call : open) {
+        for (ServerCall<?, ?> call : List.copyOf(open)) {
             if (call instanceof EndableCall<?, ?> unary
                     && REPEATABLE.matcher(methodOf(call)).matches()) {
                 open.remove(call);

@@ -415,14 +415,14 @@ class ProducerTest {
         Producer producer = client.newProducer(QUICK.withLinger(Duration.ofHours(1)));
         Outputs.Source outputs = (Outputs.Source) producer;
         for (int count : List.of(1, 2, 3, 4, 5)) {
-            producer.send(record(count));
+            assertThat(producer.send(record(count))).isNotDone();
             assertThat(outputs.settled()).isNotDone();
             Conditions.await("it is sent", () -> cluster.partition("t", 0).entryCount() == count);
         }
 
-        producer.send(record(6));
+        assertThat(producer.send(record(6))).isNotDone();
         for (int count : List.of(1, 2)) { // the second follows all that the first commit has sent
-            producer.send(record(0).withPartition(1));
+            assertThat(producer.send(record(0).withPartition(1))).isNotDone();
             assertThat(outputs.settled()).isNotDone();
             Conditions.await("it is sent", () -> cluster.partition("t", 1).entryCount() == count);
         }
