@@ -110,14 +110,13 @@ final class Departures {
 
     /** Lets an open batch leave after those that were added before it. */
     void add(Partition partition, long openSinceNanos) {
-        Long known = waiting.putIfAbsent(partition, openSinceNanos);
-        if (known != null && known != openSinceNanos) {
+        Long known = waiting.get(partition);
+        if (known == null || known != openSinceNanos) {
             waiting.remove(partition);
             waiting.put(partition, openSinceNanos);
-        }
-        if ((known == null || known != openSinceNanos) && isHurried(openSinceNanos)) {
-            hurriedNanos =
-                    OptionalLong.of(nanoTime.getAsLong()); // for the younger batches before it
+            if (isHurried(openSinceNanos)) { // so the younger batches before it must hurry too
+                hurriedNanos = OptionalLong.of(nanoTime.getAsLong());
+            }
         }
         lookAt(dueNanos(openSinceNanos, isHeld()));
     }
