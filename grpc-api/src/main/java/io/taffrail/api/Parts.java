@@ -64,9 +64,13 @@ public final class Parts {
     /** Writes the tag and the length that come before a part. */
     public static void writePrefix(int messageBytes, OutputStream target) throws IOException {
         byte[] prefix = new byte[bytesAsPart(messageBytes) - messageBytes];
-        CodedOutputStream out = CodedOutputStream.newInstance(prefix);
-        out.writeUInt32NoTag(TAG);
-        out.writeUInt32NoTag(messageBytes);
+        writePrefix(messageBytes, CodedOutputStream.newInstance(prefix));
         target.write(prefix);
+    }
+
+    /** Does the same with an encoder that the caller uses for many parts. */
+    public static void writePrefix(int messageBytes, CodedOutputStream target) throws IOException {
+        target.writeUInt32NoTag(TAG);
+        target.writeUInt32NoTag(messageBytes);
     }
 }

@@ -12,7 +12,6 @@ final class HighWatermark {
      */
     static long advance(
             long highWatermark, long acknowledgedByMaximalIsr, int committedIsr, int minIsr) {
-
         if (committedIsr < minIsr) {
             // KIP-966: otherwise a replica in the ELR could lack a committed record.
             return highWatermark;

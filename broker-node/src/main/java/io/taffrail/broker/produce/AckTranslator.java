@@ -27,10 +27,11 @@ final class AckTranslator {
                         last ->
                                 ack.setLastOffset(last.lastOffset())
                                         .setAppendTimeMs(last.appendTimeMs()));
-        return ack.setDuplicate(
-                        isDuplicate(results.get(0))
-                                && results.stream().allMatch(AckTranslator::isDuplicate))
-                .build();
+        boolean areDuplicates = true;
+        for (AppendResult result : results) {
+            areDuplicates &= isDuplicate(result);
+        }
+        return ack.setDuplicate(areDuplicates).build();
     }
 
     private static boolean areAdjoining(List<AppendResult> results) {

@@ -4,7 +4,6 @@ package io.taffrail.broker.stream;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
-import com.google.protobuf.WireFormat;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.Parts;
 import java.io.IOException;
@@ -110,8 +109,7 @@ public final class StreamResponse implements AutoCloseable {
     private void copyParts(OutputStream target) throws IOException {
         CodedOutputStream fields = CodedOutputStream.newInstance(target, USUAL_HEADER_BYTES);
         for (StreamResponse part : parts) {
-            fields.writeTag(Parts.FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-            fields.writeUInt32NoTag(part.serializedBytes());
+            Parts.writePrefix(part.serializedBytes(), fields);
             part.header.writeTo(fields);
             fields.flush(); // does not flush the target
             part.copyContent(target);
