@@ -38,9 +38,7 @@ final class ReplicaRoles {
     private final AtomicLong subscriptions = new AtomicLong();
     private final Queue<LeaderReplica> busy = new ConcurrentLinkedQueue<>();
 
-    /**
-     * Leaders that had open transactions at a tick. So idle partitions are never searched for them.
-     */
+    /** Leaders that had open transactions while they were busy. So idle ones are never searched. */
     private final Set<LeaderReplica> inTransactions =
             Collections.synchronizedSet(new LinkedHashSet<>());
 
@@ -74,18 +72,25 @@ final class ReplicaRoles {
      */
     void tickBusyLeaders() {
         for (int left = busy.size(); left > 0; left--) {
-            LeaderReplica leader = busy.remove();
-            leader.tick();
-            if (leader.hasOpenTransactions()) {
-                inTransactions.add(leader);
+            LeaderReplica leader = busy.element();
+            try {
+                leader.tick();
+                noteTransactions(leader);
+            } finally {
+                busy.remove(); // last, so that leadersInTransactions finds it in one of the two
             }
         }
     }
 
-    /**
-     * Returns the leaders with open transactions. One that has just got its first may be missing.
-     */
+    private void noteTransactions(LeaderReplica leader) {
+        if (leader.hasOpenTransactions()) {
+            inTransactions.add(leader);
+        }
+    }
+
+    /** Returns the leaders with open transactions. Any thread may call it. */
     List<PartitionLeader> leadersInTransactions() {
+        busy.forEach(this::noteTransactions); // an append makes its leader busy until a tick
         synchronized (inTransactions) {
             inTransactions.removeIf(
                     leader -> leader.ended().isPresent() || !leader.hasOpenTransactions());

@@ -27,6 +27,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
+import io.taffrail.model.batch.WriterIds;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -195,6 +196,20 @@ class ReplicasTest {
         assertThat(leader().leaderEpoch()).isEqualTo(1);
         assertThat(append("b")).isEmpty();
         assertThat(read()).containsExactly("a", "b");
+    }
+
+    /** An operator who lists transactions right after an acknowledgement must find this one. */
+    @Test
+    void listsALeaderAsSoonAsItHasAnOpenTransaction() throws Exception {
+        replicas.applyImage(image(10, partition(0, 0), Map.of()));
+        replicas.tickBusyLeaders();
+        assertThat(replicas.leadersInTransactions()).isEmpty();
+
+        assertThat(append(builder("a").producer(WriterIds.of(0, 0, 1), 0, 0).build())).isEmpty();
+
+        assertThat(replicas.leadersInTransactions()).containsExactly(leader());
+        replicas.tickBusyLeaders();
+        assertThat(replicas.leadersInTransactions()).containsExactly(leader());
     }
 
     @Test
@@ -448,13 +463,12 @@ class ReplicasTest {
     }
 
     private Optional<LogFailure> append(String... values) throws Exception {
+        return append(batch(values));
+    }
+
+    private Optional<LogFailure> append(ProducedBatch batch) throws Exception {
         return acknowledgement(
-                leader().submit(
-                                List.of(batch(values)),
-                                OptionalLong.empty(),
-                                Acks.ALL,
-                                LONG,
-                                () -> true)
+                leader().submit(List.of(batch), OptionalLong.empty(), Acks.ALL, LONG, () -> true)
                         .join());
     }
 
