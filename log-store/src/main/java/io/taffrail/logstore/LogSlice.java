@@ -204,12 +204,15 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
     }
 
     @Override
-    public synchronized void close() {
-        if (segment != null && !released) {
+    public void close() {
+        synchronized (this) {
+            if (segment == null || released) {
+                return;
+            }
             released = true;
             owner.remove(this);
-            segment.release();
         }
+        segment.release(); // without the lock, which an event loop takes: this may close the file
     }
 
     /** The bytes of a slice are no longer available. The reader must read again. */

@@ -9,12 +9,15 @@ import io.taffrail.logstore.AppendResult.Appended;
 import io.taffrail.logstore.AppendResult.Rejected;
 import io.taffrail.logstore.StoredLog.Left;
 import io.taffrail.logstore.files.DiskFullException;
+import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.model.LogError;
 import io.taffrail.testsupport.ForwardingFileSystem;
+import io.taffrail.testsupport.ForwardingLogFile;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.Operation.Kind;
 import io.taffrail.testsupport.PowerCut;
@@ -682,6 +685,54 @@ class LogIoErrorTest {
     }
 
     // A slow disk
+
+    /** An event loop calls tryClose, and closing a deleted file can take long. */
+    @Test
+    void tryCloseDoesNotWaitWhileAnotherThreadClosesTheSlicesFile() throws Exception {
+        newDisk(1, 0);
+        AtomicBoolean hangs = new AtomicBoolean();
+        CompletableFuture<Void> inClose = new CompletableFuture<>();
+        CompletableFuture<Void> release = new CompletableFuture<>();
+        FileSystem files =
+                new ForwardingFileSystem(disk) {
+                    @Override
+                    public LogFile open(Path file, OpenMode mode) throws IOException {
+                        return new ForwardingLogFile(super.open(file, mode)) {
+                            @Override
+                            public void close() throws IOException {
+                                if (hangs.get()) {
+                                    inClose.complete(null);
+                                    release.join();
+                                }
+                                super.close();
+                            }
+                        };
+                    }
+                };
+        LogEnvironment environment =
+                new LogEnvironment(files, clock, Runnable::run, reserve, new LogListener() {});
+        ExecutorService threads = Executors.newFixedThreadPool(2);
+        try (PartitionLog log =
+                PartitionLog.open(
+                        environment, DIRECTORY, PARTITION, CONFIG, OptionalLong.empty())) {
+            while (log.segmentCount() < 3) {
+                assertThat(appendOne(log, "value", new ArrayList<>())).isTrue();
+            }
+            log.checkpoints().rest(); // so that the slice is the only user of its file
+            LogSlice slice = (LogSlice) log.read(0, Long.MAX_VALUE, 100);
+            hangs.set(true);
+            try {
+                threads.execute(slice::close);
+                inClose.get(20, TimeUnit.SECONDS);
+
+                assertThat(threads.submit(slice::tryClose).get(20, TimeUnit.SECONDS)).isTrue();
+            } finally {
+                release.complete(null);
+            }
+        } finally {
+            threads.shutdown();
+        }
+    }
 
     @Test
     void appendsDoNotWaitForARunningFsync() throws Exception {
