@@ -141,7 +141,7 @@ final class QueueInvariants {
     /**
      * Judges a delivery that arrived after a confirmed success. A late success also ends a later
      * attempt, whose delivery may be on its way (Q5). Its grant is then below those of all records
-     * that came after the success.
+     * that came after the success, except the first, whose grant may have been reserved (Q17).
      */
     private void checkRepetition(Place place, Grant grant) {
         long end = attemptsAt(place).endAtConfirmation;
@@ -150,7 +150,7 @@ final class QueueInvariants {
                         .filter(
                                 each ->
                                         each.getKey().partition() == place.partition()
-                                                && each.getKey().offset() >= end)
+                                                && each.getKey().offset() > end)
                         .map(each -> each.getValue().first)
                         .anyMatch(first -> first.isAfter(Grant.NONE) && grant.isAfter(first));
         if (leasesLast || isDealtLater) {
