@@ -21,6 +21,8 @@ enum QueueEffect {
     EXHAUSTED,
     /** A task came again from another coordinator than the time before. */
     FAILOVER,
+    /** A reserved task was sent without a write (Q17). */
+    RESERVED,
     /** A record was deleted before its task had ended (Q12). */
     EXPIRED
 }

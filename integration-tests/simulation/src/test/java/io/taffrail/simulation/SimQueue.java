@@ -13,6 +13,7 @@ import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.node.ReservedTasks;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -99,6 +100,11 @@ final class SimQueue {
 
     /** Checks a cluster whose faults and producers have ended. */
     void settle(BooleanSupplier enough) {
+        if (cluster.brokers().stream()
+                .flatMap(each -> each.broker().stream())
+                .anyMatch(broker -> ReservedTasks.of(broker) > 0)) {
+            invariants.reached(QueueEffect.RESERVED);
+        }
         describeUntilFinished();
         cluster.settle("queue 4: all tasks end", () -> finished.isPresent(), enough);
         if (finished.isPresent()) {
