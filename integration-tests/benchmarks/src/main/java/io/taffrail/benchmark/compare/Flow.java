@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -50,9 +51,24 @@ final class Flow implements Trial {
 
     /** Creates a topic, and waits until the group reads all its partitions. */
     static Flow open(Bench bench, Load load, int recordsPerSecond) throws Exception {
+        return open(
+                bench,
+                load,
+                recordsPerSecond,
+                topic -> bench.client().groupReader(topic, topic, load));
+    }
+
+    /** Does the same with a group that never commits, because each commit is a record too. */
+    static Flow openWithoutCommits(Bench bench, Load load, int recordsPerSecond) throws Exception {
+        return open(bench, load, recordsPerSecond, topic -> bench.client().member(topic, topic));
+    }
+
+    private static Flow open(
+            Bench bench, Load load, int recordsPerSecond, Function<String, Client.Reader> readers)
+            throws Exception {
         String topic = bench.topic(load);
         Flow flow = new Flow(load, recordsPerSecond, bench.writer(topic, load));
-        flow.threads.run(() -> flow.read(bench.client().groupReader(topic, topic, load)));
+        flow.threads.run(() -> flow.read(readers.apply(topic)));
         Bench.await("the group reads all partitions", flow::reachesAll);
         flow.resting = true;
         return flow;

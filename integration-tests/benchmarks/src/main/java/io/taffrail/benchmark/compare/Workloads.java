@@ -78,18 +78,21 @@ final class Workloads {
                 bench -> steady(bench, 100, 200, 10));
         add(
                 name + "single",
-                title + "default clients, one partition, 50 records/s, so that nothing is batched",
+                title + "one partition, 50 records/s and no commits, so that each is alone",
                 cluster,
-                bench -> steady(bench, 1, 50, 10));
+                bench -> longer(Flow.openWithoutCommits(bench, Load.defaults(1), 50), 10));
+    }
+
+    private static Trial steady(Bench bench, int partitions, int recordsPerSecond, int lengths)
+            throws Exception {
+        return longer(Flow.open(bench, Load.defaults(partitions), recordsPerSecond), lengths);
     }
 
     /**
      * Returns a trial whose rounds have several lengths. A queue needs time to grow, and the
      * write-back after a round adds disk writes for every partition.
      */
-    private static Trial steady(Bench bench, int partitions, int recordsPerSecond, int lengths)
-            throws Exception {
-        Flow flow = Flow.open(bench, Load.defaults(partitions), recordsPerSecond);
+    private static Trial longer(Flow flow, int lengths) {
         return Trial.of(length -> flow.round(length.multipliedBy(lengths)), flow::close);
     }
 
