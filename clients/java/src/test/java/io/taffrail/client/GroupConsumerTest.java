@@ -348,6 +348,26 @@ class GroupConsumerTest {
         assertThat(events).containsExactly("assigned [t-0]");
     }
 
+    /** After a pause of the process, such a heartbeat may have waited in the socket (G4). */
+    @Test
+    void aHeartbeatAfterASessionTimeoutDoesNotReplaceARejoin() {
+        cluster.createTopic("t", 1);
+        groups.sessionTimeoutMs = 300;
+        GroupConsumer consumer = consumer(manual());
+        pollUntil("an assignment", () -> !consumer.assignment().isEmpty(), consumer);
+
+        synchronized (groups) { // so that the member cannot rejoin
+            Conditions.await("the timeout", () -> consumer.stats().partitions().isEmpty());
+            store(P0, 0, 10);
+            groups.sendHeartbeats();
+
+            assertThat(consumer.poll(Duration.ofMillis(500))).isEmpty();
+            groups.sessionTimeoutMs = 10_000;
+        }
+
+        assertThat(read(consumer, 10)).isEqualTo(values(0, 10));
+    }
+
     @Test
     void reportsThatAnotherProcessHasItsId() {
         cluster.createTopic("t", 1);

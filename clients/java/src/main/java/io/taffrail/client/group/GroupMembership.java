@@ -141,6 +141,11 @@ final class GroupMembership {
                 return;
             }
             long nowMs = nowMs();
+            if (nowMs - heardMs >= (joined ? sessionTimeoutMs : OPENING_PATIENCE_MS)) {
+                // It may have waited in the socket while this process was paused, and the
+                // partitions may have other owners by now (G4). The next tick replaces the stream.
+                return;
+            }
             boolean mayProcess = positions.mayProcess(nowMs);
             connection.reached(address);
             heardMs = nowMs;
