@@ -12,6 +12,7 @@ import io.taffrail.broker.http.ProcessMetrics;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.security.NodeSecurity;
 import io.taffrail.broker.server.ApiListenException;
+import io.taffrail.broker.server.ApiPort;
 import io.taffrail.broker.server.ApiServer;
 import io.taffrail.broker.server.ApiServices;
 import io.taffrail.broker.storage.DataDirectory;
@@ -29,9 +30,6 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -123,7 +121,9 @@ public final class Node implements AutoCloseable {
                             .map(NettyChannelFactory::new)
                             .map(given::withConnections)
                             .orElse(given);
-            HostPort listen = withPort(config.listen().api());
+            ApiPort port = ApiPort.reserve(config.listen().api());
+            started.add(port);
+            HostPort listen = port.address();
             controller =
                     config.has(Role.CONTROLLER)
                             ? Optional.of(startController(listen, environment, onDeath))
@@ -146,7 +146,7 @@ public final class Node implements AutoCloseable {
                     secured -> broker.ifPresent(each -> each.addNotices(secured::notices)));
             registerMetrics(environment);
             int connections = acceptedConnections(environment);
-            api = startApi(listen, connections);
+            api = startApi(port, connections);
             started.add(api);
             api.registerMetrics(registry);
             watchBudgets(connections);
@@ -262,14 +262,14 @@ public final class Node implements AutoCloseable {
         return budget.connections(configured);
     }
 
-    private ApiServer startApi(HostPort listen, int connections) throws ApiListenException {
+    private ApiServer startApi(ApiPort port, int connections) throws ApiListenException {
         ApiServices services =
                 new ApiServices(
                         broker.map(Broker::services).orElse(List.of()),
                         controller.map(ControllerNode::services).orElse(List.of()),
                         directory::clusterId);
         return ApiServer.start(
-                listen,
+                port,
                 config.limits().api().withMaxConnections(connections),
                 config.limits().memory(),
                 services,
@@ -356,20 +356,6 @@ public final class Node implements AutoCloseable {
         return config.controllers().stream()
                 .map(peer -> new ControllerPeer(peer.id(), peer.raft(), peer.api()))
                 .toList();
-    }
-
-    /**
-     * Replaces port 0 by a free port. It must be known before the API server listens, because the
-     * controller announces it to other nodes before.
-     */
-    private static HostPort withPort(HostPort listen) throws IOException {
-        if (listen.port() != 0) {
-            return listen;
-        }
-        try (ServerSocket socket = new ServerSocket()) {
-            socket.bind(new InetSocketAddress(InetAddress.getByName(listen.host()), 0));
-            return listen.withPort(socket.getLocalPort());
-        }
     }
 
     /**

@@ -157,13 +157,12 @@ public final class ApiServer implements AutoCloseable {
      * Starts a server. Health checks get NOT_SERVING until {@link #setServing} is called, but all
      * services work at once.
      *
-     * @param listen address; with port 0, the system chooses a free port
      * @param allocator allocator for the buffers of connections, including those that are sent
      * @param security TLS and access control; empty lets every caller do everything
      * @throws ApiListenException if the address is in use or does not belong to this machine
      */
     public static ApiServer start(
-            HostPort listen,
+            ApiPort port,
             ApiLimits limits,
             MemoryPlan plan,
             ApiServices services,
@@ -171,9 +170,11 @@ public final class ApiServer implements AutoCloseable {
             ByteBufAllocator allocator,
             Optional<ApiSecurity> security)
             throws ApiListenException {
+        HostPort listen = port.address();
         ApiServer api =
                 new ApiServer(listen, limits, plan, services, observer, allocator, security);
         try {
+            port.close();
             api.server.start();
             return api;
         } catch (IOException e) {
@@ -240,7 +241,7 @@ public final class ApiServer implements AutoCloseable {
                 ChannelzService.newInstance(CHANNELZ_PAGE_SIZE).bindService());
     }
 
-    private static ApiListenException cannotListen(HostPort listen, IOException thrown) {
+    static ApiListenException cannotListen(HostPort listen, IOException thrown) {
         Throwable cause = thrown.getCause() == null ? thrown : thrown.getCause();
         String reason = String.valueOf(cause.getMessage());
         if (cause instanceof BindException && reason.contains("in use")) {

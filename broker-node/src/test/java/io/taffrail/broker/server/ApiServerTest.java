@@ -54,6 +54,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
+import java.io.IOException;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.net.Socket;
@@ -180,9 +181,9 @@ class ApiServerTest {
                 .hasMessageContaining("no-such-host.invalid");
     }
 
-    private static void listen(HostPort address) throws ApiListenException {
+    private static void listen(HostPort address) throws IOException {
         ApiServer.start(
-                        address,
+                        ApiPort.reserve(address),
                         ApiLimits.DEFAULTS,
                         MemoryPlan.ofThisProcess(),
                         new ApiServices(List.of(), List.of(), Optional::empty),

@@ -22,6 +22,7 @@ import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.server.ApiLimits;
+import io.taffrail.broker.server.ApiPort;
 import io.taffrail.broker.server.ApiServer;
 import io.taffrail.broker.server.ApiServices;
 import io.taffrail.model.Clock;
@@ -93,7 +94,7 @@ public final class ApiFixture implements AutoCloseable {
                         executor);
         this.server =
                 ApiServer.start(
-                        LOOPBACK,
+                        ApiPort.reserve(LOOPBACK),
                         limits,
                         MemoryPlan.ofThisProcess(),
                         new ApiServices(

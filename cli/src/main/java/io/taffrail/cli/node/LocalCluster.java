@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
@@ -28,6 +29,8 @@ public final class LocalCluster {
     private static final Duration LOOK_EVERY = Duration.ofMillis(100);
     private static final int SHOWN_LINES = 15;
     private static final int SEARCHED_LINES = 100;
+    private static final Pattern TAKEN_PORT =
+            Pattern.compile("ddress already in use|is taken by another process");
     private static final String STORE = "tier.store=";
 
     /** Leaves out Java's second compiler, which takes the cores while several nodes start. */
@@ -266,7 +269,7 @@ public final class LocalCluster {
         for (int node = 0; node < size(); node++) {
             if (Files.exists(logFile(node))
                     && ChildNode.lastLines(logFile(node), SEARCHED_LINES).stream()
-                            .anyMatch(line -> line.contains("ddress already in use"))) {
+                            .anyMatch(TAKEN_PORT.asPredicate())) {
                 return true;
             }
         }
