@@ -5,6 +5,7 @@ package taffrail
 import (
 	"context"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -22,6 +23,7 @@ type fakeQueue struct {
 	stream         fakeWorkStream
 	begun, reports chan string
 	finish         chan struct{}
+	patience       atomic.Int64 // of the last Settle
 }
 
 type fakeWorkStream struct {
@@ -42,7 +44,9 @@ func (q *fakeQueue) Work(request *pb.WorkRequest, stream pb.QueueService_WorkSer
 	}
 }
 
-func (q *fakeQueue) Settle(_ context.Context, request *pb.SettleRequest) (*pb.SettleResponse, error) {
+func (q *fakeQueue) Settle(ctx context.Context, request *pb.SettleRequest) (*pb.SettleResponse, error) {
+	deadline, _ := ctx.Deadline()
+	q.patience.Store(int64(time.Until(deadline)))
 	for kind, ids := range map[string][]string{"running": request.GetRunning(), "done": request.GetDone(), "release": request.GetRelease()} {
 		for _, id := range ids {
 			q.reports <- kind + " " + id
@@ -131,6 +135,13 @@ func TestAPausedWorkerBeginsNoWaitingOrBufferedTask(t *testing.T) {
 	q.send("d", "fresh")
 	expectEqual(t, nextOf(t, q.begun), "fresh")
 	nextOf(t, stale.ended)
+}
+
+func TestAnOutcomeWaitsNoLongerForAFrozenBrokerThanTheStream(t *testing.T) {
+	q := withFakeQueue(t)
+	close(q.finish)
+	expectEqual(t, nextOf(t, q.reports), "done first")
+	expectEqual(t, time.Duration(q.patience.Load()) <= 5*time.Second, true)
 }
 
 func TestADisconnectedWorkerCancelsItsHandlerAndSpendsNoAttempt(t *testing.T) {

@@ -200,6 +200,8 @@ func (s *settler) send(request *pb.SettleRequest) {
 	var response *pb.SettleResponse
 	call := func(ctx context.Context) *Error {
 		return c.lend(ctx, true, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
+			ctx, cancel := context.WithTimeout(ctx, silentTicks*workTick)
+			defer cancel()
 			response, err = pb.NewQueueServiceClient(channel).Settle(ctx, request)
 			return err
 		})

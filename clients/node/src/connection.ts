@@ -117,15 +117,16 @@ export class Connection {
     });
   }
 
-  /** Like `call`, but reuses the channel. */
+  /** Like `call`, but reuses the channel. Waits at most `patienceMs` for one broker. */
   callOften<I extends DescMessage, O extends DescMessage>(
     method: DescMethodUnary<I, O>,
     request: MessageInitShape<I>,
     timeoutMs: number = this.requestTimeoutMs,
     trace?: TraceHeaders,
+    patienceMs: number = ATTEMPT_MS,
   ): Promise<MessageShape<O>> {
     const attempt = (channel: Channel, leftMs: number): Promise<MessageShape<O>> =>
-      channel.unary(method, request, leftMs, trace);
+      channel.unary(method, request, Math.min(leftMs, patienceMs), trace);
     return this.#retry(timeoutMs, true, undefined, attempt, true);
   }
 

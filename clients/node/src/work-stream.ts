@@ -155,7 +155,13 @@ export class Settler {
   async #send(request: SettleRequest): Promise<void> {
     for (;;) {
       try {
-        const { refused } = await this.connection.callOften(QueueService.method.settle, request);
+        const { refused } = await this.connection.callOften(
+          QueueService.method.settle,
+          request,
+          this.connection.requestTimeoutMs,
+          undefined,
+          SILENT_TICKS * TICK_MS,
+        );
         const late = refused.filter(({ id }) => !request.release.includes(id));
         if (late[0]) {
           const { cause } = late[0];

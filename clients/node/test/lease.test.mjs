@@ -32,9 +32,12 @@ function skip(t, clock, ms) {
 
 async function withFakeQueue(t) {
   const [server, finish, streams, reports, begun] = [new Server(), new AbortController(), [], [], []];
+  const deadlines = [];
   serve(server, AdminService.method.listTopics, "unary", (_, answer) => answer(null, {}));
   serve(server, QueueService.method.work, "serverStream", (stream) => streams.push(stream));
-  serve(server, QueueService.method.settle, "unary", ({ request }, answer) => {
+  serve(server, QueueService.method.settle, "unary", (call, answer) => {
+    const { request } = call;
+    deadlines.push(Number(call.getDeadline()));
     for (const kind of ["running", "done", "release"])
       reports.push(...request[kind].map((id) => `${kind} ${id}`));
     answer(null, {});
@@ -61,7 +64,7 @@ async function withFakeQueue(t) {
     stream.emit("error", { code: status.UNAVAILABLE });
     return next(streams);
   };
-  return { stream, streams, reports, begun, disconnect, finish: () => finish.abort() };
+  return { stream, streams, reports, begun, deadlines, disconnect, finish: () => finish.abort() };
 }
 
 for (const [state, clock] of Object.entries({ paused: performance, suspended: Date })) {
@@ -83,6 +86,13 @@ for (const [state, clock] of Object.entries({ paused: performance, suspended: Da
     assert.equal(second.cancelled, false);
   });
 }
+
+test("an outcome waits no longer for a frozen broker than the stream", async (t) => {
+  const { reports, deadlines, finish } = await withFakeQueue(t);
+  finish();
+  assert.equal(await next(reports), "done first");
+  assert.ok(deadlines[0] - Date.now() <= 5_001); // gRPC rounds a timeout up
+});
 
 test("a disconnected worker aborts its handler and spends no attempt", async (t) => {
   const { reports, disconnect } = await withFakeQueue(t);

@@ -37,7 +37,8 @@ class FakeQueue(queues.QueueServiceServicer, admin.AdminServiceServicer):
             yield from iter(responses.get, None)
         context.set_code(grpc.StatusCode.UNAVAILABLE)
 
-    def Settle(self, request: wire.SettleRequest, context: object) -> wire.SettleResponse:
+    def Settle(self, request: wire.SettleRequest, context: grpc.ServicerContext) -> wire.SettleResponse:
+        self.patience = context.time_remaining()
         for kind in ("running", "done", "release"):
             for task_id in getattr(request, kind):
                 self.reports.put(f"{kind} {task_id}")
@@ -106,6 +107,11 @@ class LeaseTest(unittest.TestCase):
         self.accept("b")
         self.send("d", "fresh")
         self.assertEqual("fresh", self.begun.get(timeout=10))
+
+    def test_an_outcome_waits_no_longer_for_a_frozen_broker_than_the_stream(self) -> None:
+        self.finish.set()
+        self.expect("done first")
+        self.assertAlmostEqual(0, self.queue.patience, delta=5.1)  # gRPC rounds a timeout up
 
     def test_a_paused_worker_begins_no_waiting_or_buffered_task(self) -> None:
         self.check_pause("monotonic")

@@ -121,7 +121,8 @@ class Connection:
 
         def attempt(channel: grpc.Channel, seconds: float) -> object:
             metadata = self.headers + trace
-            return getattr(stub(channel), method)(request, timeout=seconds, metadata=metadata)
+            limit = min(seconds, line.patience) if line else seconds
+            return getattr(stub(channel), method)(request, timeout=limit, metadata=metadata)
 
         return self._retry(attempt, timeout or self._request_timeout, changes, line)
 
@@ -219,7 +220,13 @@ class Connection:
 class Line:
     """Channel that serves calls until one fails, to save handshakes. For one thread at a time."""
 
-    def __init__(self, connection: Connection, advertised: str | None = None) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        advertised: str | None = None,
+        patience: float = ATTEMPT_SECONDS,
+    ) -> None:
+        self.patience = patience  # seconds for which a call waits for one broker
         self._connection = connection
         self._advertised = advertised
         self._loan = contextlib.ExitStack()

@@ -117,7 +117,7 @@ class Settler:
         self._changed.notify()
 
     def run(self, fail: Callable[[TaffrailError], None]) -> None:
-        line = Line(self._connection)
+        line = Line(self._connection, patience=_SILENT_TICKS * TICK_SECONDS)
         try:
             while True:
                 wait, is_last = self._changed.wait(), self._is_last

@@ -5,6 +5,8 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Context;
+import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
@@ -22,6 +24,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,7 @@ class WorkerLeaseTest {
     private final CountDownLatch finish = new CountDownLatch(1);
     private final AtomicLong skippedMs = new AtomicLong();
     private final AtomicLong skippedWallMs = new AtomicLong();
+    private final AtomicReference<Deadline> settleDeadline = new AtomicReference<>();
     private final FakeCluster cluster = new FakeCluster(1, new FakeQueue());
     private final Connection connection =
             new Connection(ClientSettings.of(cluster.bootstrap()), new SkippingClock());
@@ -68,6 +72,7 @@ class WorkerLeaseTest {
 
         @Override
         public void settle(SettleRequest request, StreamObserver<SettleResponse> response) {
+            settleDeadline.set(Context.current().getDeadline());
             request.getRunningList().forEach(id -> reports.add("running " + id));
             request.getDoneList().forEach(id -> reports.add("done " + id));
             request.getReleaseList().forEach(id -> reports.add("release " + id));
@@ -125,6 +130,14 @@ class WorkerLeaseTest {
         send("d", "fresh");
         expect(begun, "fresh");
         Conditions.await("the stale stream ends", stale::isCancelled);
+    }
+
+    @Test
+    void anOutcomeWaitsNoLongerForAFrozenBrokerThanTheStream() throws Exception {
+        finish.countDown();
+        expect(reports, "done first");
+
+        assertThat(settleDeadline.get().timeRemaining(MILLISECONDS)).isLessThanOrEqualTo(5_000);
     }
 
     @Test

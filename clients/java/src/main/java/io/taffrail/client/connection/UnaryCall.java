@@ -35,6 +35,7 @@ public final class UnaryCall<Q, A> {
     private final CompletableFuture<A> answer = new CompletableFuture<>();
     // Used by one attempt at a time:
     private Metadata headers = new Metadata();
+    private long attemptNanos = Long.MAX_VALUE;
     private boolean storesRecords;
     private boolean maybeStored;
     private Optional<Failure> refusal = Optional.empty(); // the last one
@@ -68,6 +69,18 @@ public final class UnaryCall<Q, A> {
             Q question,
             String what) {
         return new UnaryCall<>(connection, method, question, true, what).start(first);
+    }
+
+    /** Sends a request as {@link #read} does, but waits at most {@code patience} for one broker. */
+    public static <Q, A> CompletableFuture<A> readImpatiently(
+            Duration patience,
+            Connection connection,
+            MethodDescriptor<Q, A> method,
+            Q question,
+            String what) {
+        UnaryCall<Q, A> call = new UnaryCall<>(connection, method, question, true, what);
+        call.attemptNanos = patience.toNanos();
+        return call.start(connection.door());
     }
 
     /**
@@ -142,7 +155,9 @@ public final class UnaryCall<Q, A> {
     private long patienceNanos() {
         long leftNanos = Math.max(1, deadlineNanos - System.nanoTime());
         long allNanos = connection.settings().requestTimeout().toNanos();
-        return repeatable ? Math.min(leftNanos, allNanos / ATTEMPTS) : leftNanos;
+        return repeatable
+                ? Math.min(leftNanos, Math.min(attemptNanos, allNanos / ATTEMPTS))
+                : leftNanos;
     }
 
     /**

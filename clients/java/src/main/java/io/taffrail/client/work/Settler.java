@@ -109,7 +109,8 @@ final class Settler {
 
     private void send(SettleRequest request) {
         var unused =
-                UnaryCall.read(
+                UnaryCall.readImpatiently(
+                                TaskStream.SILENCE,
                                 connection,
                                 QueueServiceGrpc.getSettleMethod(),
                                 request,

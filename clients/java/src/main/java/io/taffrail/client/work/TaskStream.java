@@ -30,6 +30,9 @@ final class TaskStream {
      */
     private static final int SILENT_TICKS = 10;
 
+    /** Time after which a worker leaves a broker that does not answer. */
+    static final Duration SILENCE = TICK.multipliedBy(SILENT_TICKS);
+
     private static final int MAX_MESSAGE_BYTES = 128 << 20;
 
     /** Receiver of the events. It is called with the stream's lock, and must not block. */
@@ -78,7 +81,6 @@ final class TaskStream {
     }
 
     void start() {
-
         connect(connection.door());
         connection.later(TICK, this::tick);
     }
