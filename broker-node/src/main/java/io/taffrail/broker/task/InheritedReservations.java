@@ -25,7 +25,7 @@ final class InheritedReservations {
         this.table = table;
         this.workers = workers;
         this.feeding = feeding;
-        this.patientUntilMs = nowMs + Workers.SESSION_MS;
+        this.patientUntilMs = nowMs + Workers.SEARCH_MS;
     }
 
     /** Takes a lane from the log. */

@@ -29,7 +29,7 @@ final class Reservations {
      * Time for which a reservation may be used. A deposed coordinator can still use it, so it ends
      * well before the lease that the next one gives to its worker.
      */
-    static final long VALID_MS = Workers.SESSION_MS / 2;
+    static final long VALID_MS = Workers.SEARCH_MS / 2;
 
     /** The order of Q14, as far as it is known before the next polls. */
     private static final Comparator<Worker> NEXT_IN_TURN =

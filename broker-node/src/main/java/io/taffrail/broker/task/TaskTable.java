@@ -198,11 +198,11 @@ final class TaskTable {
         }
         if (task.state == State.LAPSED && task.attempts > task.losses) {
             // An attempt may still run. Its worker needs time to connect and to say so (Q14).
-            task.dueMs = Math.max(task.dueMs, wallMs + Workers.SESSION_MS);
+            task.dueMs = Math.max(task.dueMs, wallMs + Workers.SEARCH_MS);
             task.pauseMs =
                     task.pauseMs == 0
                             ? task.dueMs - wallMs
-                            : Math.max(task.pauseMs, Workers.SESSION_MS);
+                            : Math.max(task.pauseMs, Workers.SEARCH_MS);
         }
         link(task);
         if (task.state == State.HELD) {

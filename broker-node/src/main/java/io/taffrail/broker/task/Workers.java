@@ -18,14 +18,21 @@ import java.util.function.Predicate;
 
 /** Workers of a queue, and their leases (Q3). They exist only in memory. */
 final class Workers {
-    /** Lease after a poll, after a failover, and after the end of a stream whose worker may run. */
-    static final long SESSION_MS = 10_000;
+    /** Time for which a worker looks for a broker before it gives up its tasks. */
+    static final long SEARCH_MS = 10_000;
+
+    /**
+     * Lease after a poll, after a failover, and after the end of a stream whose worker may run. It
+     * outlasts the worker's handlers: the poll waits up to 2.5 s for the last response, the worker
+     * bears 5 s of silence, and then it searches. The rest is for its timer and the network.
+     */
+    static final long LEASE_MS = 20_000;
 
     /** Lease after the worker's connection has closed. */
     static final long REJOIN_MS = 500;
 
-    /** Longest wait of a poll, so that a stream renews its lease four times within its length. */
-    static final long POLL_MS = SESSION_MS / 4;
+    /** Longest wait of a poll: half of the silence after which a worker leaves its broker. */
+    static final long POLL_MS = 2_500;
 
     private static final long NO_STREAM = 0;
 
@@ -142,7 +149,7 @@ final class Workers {
         Worker worker = workers.computeIfAbsent(holder.workerId(), any -> new Worker(holder));
         Seat seat = seat(worker, NO_STREAM);
         seat.hasLeft = true;
-        seat.leaseMs = nowMs + SESSION_MS;
+        seat.leaseMs = nowMs + LEASE_MS;
         return worker;
     }
 
@@ -172,7 +179,7 @@ final class Workers {
         worker.places = Math.max(worker.places, poll.maxTasks());
         seat.poll = poll;
         seat.answerMs = nowMs + POLL_MS;
-        seat.leaseMs = nowMs + SESSION_MS;
+        seat.leaseMs = nowMs + LEASE_MS;
         polling.add(seat);
         return Optional.empty();
     }
@@ -202,7 +209,7 @@ final class Workers {
         }
         Seat seat = seat(worker, stream);
         seat.hasLeft = true;
-        seat.leaseMs = nowMs + (mayRun ? SESSION_MS : REJOIN_MS);
+        seat.leaseMs = nowMs + (mayRun ? LEASE_MS : REJOIN_MS);
         endPoll(seat);
     }
 
@@ -218,7 +225,7 @@ final class Workers {
      */
     void expire(long nowMs, Consumer<Worker> onGone) {
         crowdedSinceMs = crowd(losers.size()) ? Math.min(crowdedSinceMs, nowMs) : Long.MAX_VALUE;
-        isCrowded = crowdedSinceMs <= nowMs - SESSION_MS;
+        isCrowded = crowdedSinceMs <= nowMs - SEARCH_MS;
         for (Iterator<Worker> each = workers.values().iterator(); each.hasNext(); ) {
             Worker worker = each.next();
             removeSeats(worker, seat -> nowMs >= seat.leaseMs);

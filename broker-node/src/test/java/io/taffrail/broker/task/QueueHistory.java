@@ -130,7 +130,7 @@ final class QueueHistory {
         assertThat(queue().figures().entry().expired())
                 .describedAs("1: expired")
                 .isGreaterThanOrEqualTo(deleted);
-        ms += Workers.SESSION_MS;
+        ms += Workers.LEASE_MS;
         queue().tick(now());
         assertThat(memory.usedBytes())
                 .describedAs("Q8: memory without work")

@@ -62,7 +62,7 @@ class ReservationsTest {
     void aReservationEndsBeforeANewCoordinatorCouldGiveUpItsWorker() {
         mail.pass(Reservations.VALID_MS);
         int written = mail.log.size();
-        mail.pass(Workers.SESSION_MS);
+        mail.pass(Workers.LEASE_MS);
 
         assertThat(reservation()).isEmpty();
         assertThat(mail.log).as("an idle queue writes nothing").hasSize(written);
@@ -100,7 +100,7 @@ class ReservationsTest {
     void theAttemptCountsIfTheWorkerDiesWithTheCoordinator() {
         deliverAndLoseTheWrite();
         mail.clients.clear();
-        mail.pass(2 * Workers.SESSION_MS);
+        mail.pass(2 * Workers.LEASE_MS);
 
         assertThat(mail.join(1).tasks).extracting(Dealt::attempt).containsExactly(2);
     }
@@ -109,7 +109,7 @@ class ReservationsTest {
     void aRecordFromAfterItsEndLosesNoAttempt() {
         mail.replaceCoordinator();
         mail.clients.clear();
-        mail.pass(2 * Workers.SESSION_MS);
+        mail.pass(2 * Workers.LEASE_MS);
         mail.append(0);
 
         assertThat(mail.join(1).tasks).extracting(Dealt::attempt).containsExactly(1);

@@ -15,6 +15,8 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Histories in which one job must not use up the workers of others (Q5, Q6, Q14). */
 class SharedWorkersTest {
@@ -149,8 +151,29 @@ class SharedWorkersTest {
         mail.queue().reset(mail.topic.id, new LogPosition(2, OptionalInt.empty()));
         mail.pass(1_000);
         assertThat(mail.queue().figures().obstacle()).isEmpty();
-        mail.pass(Workers.SESSION_MS);
+        mail.pass(Workers.SEARCH_MS);
         assertThat(mail.queue().figures().obstacle()).isPresent();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"falls silent", "ends the stream", "is the coordinator"})
+    void aWorkerGivesUpItsTaskBeforeAnotherGetsItIfItsBroker(String fate) {
+        Client cutOff = mail.join(1);
+        mail.append(0);
+        mail.clients.remove(cutOff);
+        Client next = mail.join(1);
+        switch (fate) {
+            case "ends the stream" ->
+                    mail.queue().leave(cutOff.holder, cutOff.stream, true, mail.now());
+            case "is the coordinator" -> mail.failOver();
+            default -> {}
+        }
+
+        // The answer to its last poll, the silence that it bears, its search, and its timer.
+        mail.pass(2_500 + 5_000 + 10_000 + 500);
+        assertThat(next.tasks).isEmpty();
+        mail.pass(2_100);
+        assertThat(next.offsets()).containsExactly(0L);
     }
 
     @Test

@@ -6,7 +6,7 @@ import java.time.Duration;
 /** Faults of the queue's workers. Each method runs {@code happened} once it has taken place. */
 final class WorkerHarm {
     /** Longer than a lease, so that some paused workers lose theirs. */
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(13);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(26);
 
     private final SimCluster cluster;
     private final SimChance chance;
