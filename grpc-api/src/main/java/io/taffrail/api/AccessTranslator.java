@@ -6,9 +6,12 @@ import io.taffrail.api.v1.AclOperation;
 import io.taffrail.api.v1.AclResourceKind;
 import io.taffrail.api.v1.AclRule;
 import io.taffrail.api.v1.AlterAccessRequest;
+import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.api.v1.PrincipalQuota;
 import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.KafkaAcl;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Quota;
@@ -30,6 +33,9 @@ public final class AccessTranslator {
         change.added().forEach(rule -> proto.addAddedRules(toProto(rule)));
         change.removed().forEach(rule -> proto.addRemovedRules(toProto(rule)));
         change.quotas().forEach(quota -> proto.addQuotas(toProto(quota)));
+        change.users().forEach(user -> proto.addUsers(UserTranslator.toProto(user)));
+        change.addedAcls().forEach(acl -> proto.addAddedKafkaAcls(toProto(acl)));
+        change.removedAcls().forEach(acl -> proto.addRemovedKafkaAcls(toProto(acl)));
         return proto.build();
     }
 
@@ -37,7 +43,39 @@ public final class AccessTranslator {
         return new AccessChange(
                 proto.getAddedRulesList().stream().map(AccessTranslator::toModel).toList(),
                 proto.getRemovedRulesList().stream().map(AccessTranslator::toModel).toList(),
-                proto.getQuotasList().stream().map(AccessTranslator::toModel).toList());
+                proto.getQuotasList().stream().map(AccessTranslator::toModel).toList(),
+                proto.getUsersList().stream().map(UserTranslator::toModel).toList(),
+                proto.getAddedKafkaAclsList().stream().map(AccessTranslator::toModel).toList(),
+                proto.getRemovedKafkaAclsList().stream().map(AccessTranslator::toModel).toList());
+    }
+
+    /** Returns the rules, ACLs and quotas of a listing. */
+    public static AccessPolicy toModel(DescribeAccessResponse proto) {
+        return AccessPolicy.EMPTY.apply(
+                new AccessChange(
+                        proto.getRulesList().stream().map(AccessTranslator::toModel).toList(),
+                        List.of(),
+                        proto.getQuotasList().stream().map(AccessTranslator::toModel).toList(),
+                        List.of(),
+                        proto.getKafkaAclsList().stream().map(AccessTranslator::toModel).toList(),
+                        List.of()));
+    }
+
+    public static io.taffrail.api.v1.KafkaAcl toProto(KafkaAcl acl) {
+        return io.taffrail.api.v1.KafkaAcl.newBuilder()
+                .setPrincipal(toProto(acl.principal()))
+                .setResourceType(acl.resourceType())
+                .setResourceName(toProto(acl.name()))
+                .setOperation(acl.operation())
+                .build();
+    }
+
+    private static KafkaAcl toModel(io.taffrail.api.v1.KafkaAcl proto) {
+        return new KafkaAcl(
+                toModel(proto.getPrincipal()),
+                proto.getResourceType(),
+                toModel(proto.getResourceName()),
+                proto.getOperation());
     }
 
     public static AclRule toProto(AccessRule rule) {

@@ -20,9 +20,11 @@ public final class EndpointTranslator {
                             case API -> EndpointKind.ENDPOINT_KIND_API;
                             case RAFT -> EndpointKind.ENDPOINT_KIND_RAFT;
                             case KAFKA -> EndpointKind.ENDPOINT_KIND_KAFKA;
+                            case KAFKA_LISTENER -> EndpointKind.ENDPOINT_KIND_KAFKA_LISTENER;
                             case HTTP -> EndpointKind.ENDPOINT_KIND_HTTP;
                         })
                 .setAddress(endpoint.address().toString())
+                .setName(endpoint.name())
                 .build();
     }
 
@@ -43,7 +45,9 @@ public final class EndpointTranslator {
                             kind ->
                                     known.add(
                                             new Endpoint(
-                                                    kind, HostPort.parse(endpoint.getAddress()))));
+                                                    kind,
+                                                    HostPort.parse(endpoint.getAddress()),
+                                                    endpoint.getName())));
         }
         return known;
     }
@@ -53,6 +57,7 @@ public final class EndpointTranslator {
             case ENDPOINT_KIND_API -> Optional.of(Endpoint.Kind.API);
             case ENDPOINT_KIND_RAFT -> Optional.of(Endpoint.Kind.RAFT);
             case ENDPOINT_KIND_KAFKA -> Optional.of(Endpoint.Kind.KAFKA);
+            case ENDPOINT_KIND_KAFKA_LISTENER -> Optional.of(Endpoint.Kind.KAFKA_LISTENER);
             case ENDPOINT_KIND_HTTP -> Optional.of(Endpoint.Kind.HTTP);
             case ENDPOINT_KIND_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
         };

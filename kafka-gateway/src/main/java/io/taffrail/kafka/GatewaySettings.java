@@ -58,7 +58,7 @@ public record GatewaySettings(
         }
     }
 
-    /** Returns the settings of a single gateway for clients on this machine. */
+    /** Returns the settings of a single gateway for trying things out on this machine. */
     public static GatewaySettings onLoopback(
             List<HostPort> bootstrap, ClusterFiles cluster, int port) {
         return new GatewaySettings(
@@ -69,6 +69,6 @@ public record GatewaySettings(
                 List.of(),
                 Optional.empty(),
                 false,
-                false);
+                true);
     }
 }

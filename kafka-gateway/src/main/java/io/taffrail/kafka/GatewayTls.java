@@ -5,10 +5,8 @@ import io.netty.handler.ssl.SslContext;
 import java.util.Optional;
 
 /**
- * TLS of both sides of a gateway.
+ * TLS of both sides of a separate gateway.
  *
- * @param listener present if clients need TLS and a token
+ * @param listener present if clients need TLS and a sign-in
  */
-record GatewayTls(Optional<SslContext> listener, Optional<SslContext> cluster) {
-    static final GatewayTls NONE = new GatewayTls(Optional.empty(), Optional.empty());
-}
+record GatewayTls(Optional<SslContext> listener, Optional<SslContext> cluster) {}

@@ -9,6 +9,8 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
+import io.taffrail.api.transport.CurrentSslContext;
+import io.taffrail.api.transport.KafkaTls;
 import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
@@ -21,14 +23,21 @@ import io.taffrail.kafka.protocol.GroupReports;
 import io.taffrail.kafka.protocol.RequestMetrics;
 import io.taffrail.kafka.protocol.Services;
 import io.taffrail.kafka.protocol.Session;
+import io.taffrail.kafka.protocol.SignedInUsers;
 import io.taffrail.kafka.protocol.SilentProducers;
 import io.taffrail.kafka.protocol.UnreadableBatches;
+import io.taffrail.kafka.server.Entrance;
+import io.taffrail.kafka.server.FailedSignIns;
 import io.taffrail.kafka.server.Listener;
+import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.config.KafkaListener;
+import io.taffrail.model.config.KafkaListener.Protocol;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -36,7 +45,6 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,13 +58,9 @@ public final class KafkaGateway implements AutoCloseable {
     private static final int HAND_OVER_S = 5;
 
     private final Memory memory;
-    private final GatewayTls tls;
     private final EventLoopGroup threads;
+    private final FailedSignIns failedSignIns = new FailedSignIns(Clock.SYSTEM);
     private final Listener listener;
-    private final Peers peers;
-    private final Brokers brokers;
-    private final Function<Channel, io.grpc.Channel> records;
-    private final Coordinator coordinator;
     private final SilentProducers silentProducers = new SilentProducers();
     private final UnreadableBatches unreadable = new UnreadableBatches();
     private final ScheduledExecutorService groupThread =
@@ -66,47 +70,25 @@ public final class KafkaGateway implements AutoCloseable {
             new ScheduledThreadPoolExecutor(1, new DefaultThreadFactory("kafka-upkeep", true));
     private final CountDownLatch closed = new CountDownLatch(1);
 
-    /**
-     * Takes the address, without serving it.
-     *
-     * @param peersAt returns the brokers for the port that was bound
-     * @param localApi replaces the connections for records, in a node
-     */
-    private KafkaGateway(
-            InetSocketAddress address,
-            List<HostPort> bootstrap,
-            GatewayTls tls,
-            long heapBytes,
-            IntFunction<Peers> peersAt,
-            Optional<Function<Channel, io.grpc.Channel>> localApi)
-            throws IOException {
-        this.tls = tls;
+    // Set before the first client is accepted
+    private volatile Peers peers; // of the first listener
+    private volatile Services services;
+
+    /** Way to the cluster, and to the identities of clients. */
+    private record Upstream(
+            Optional<Brokers> brokers,
+            Function<Channel, io.grpc.Channel> channels,
+            Supplier<Optional<String>> authorization,
+            Optional<KafkaTls.Judge> certificates) {}
+
+    private KafkaGateway(long heapBytes) {
         memory = new Memory(heapBytes);
         threads =
                 new MultiThreadIoEventLoopGroup(
                         memory.threads(Runtime.getRuntime().availableProcessors()),
                         new DefaultThreadFactory("kafka", true),
                         NioIoHandler.newFactory());
-        listener = new Listener(memory, tls.listener(), threads);
-        try {
-            peers = peersAt.apply(listener.bind(address));
-            brokers =
-                    new Brokers(
-                            bootstrap,
-                            tls.cluster(),
-                            memory.maxRequestBytes(),
-                            localApi.isPresent() ? List.of() : threads);
-        } catch (IOException | RuntimeException e) {
-            stop(threads);
-            throw e;
-        }
-        records = localApi.orElse(client -> brokers.recordsOn(client.eventLoop()));
-        coordinator =
-                new Coordinator(
-                        address().toString(),
-                        memory.groupBytes(),
-                        GroupReports::members,
-                        groupThread);
+        listener = new Listener(memory, failedSignIns, threads);
     }
 
     /** Starts a gateway without metrics. */
@@ -124,42 +106,103 @@ public final class KafkaGateway implements AutoCloseable {
             throws IOException {
         InetSocketAddress address = resolve(settings);
         GatewayFiles files = GatewayFiles.load(settings);
-        KafkaGateway gateway =
-                new KafkaGateway(
-                        address,
-                        settings.bootstrap(),
-                        files.contexts(),
-                        Runtime.getRuntime().maxMemory(),
-                        port -> gateways(settings, port),
-                        Optional.empty());
+        GatewayTls tls = files.contexts();
+        KafkaGateway gateway = new KafkaGateway(Runtime.getRuntime().maxMemory());
+        Entrance entrance =
+                new Entrance(
+                        Set.of(tls.listener().isPresent() ? Protocol.SASL_SSL : Protocol.PLAINTEXT),
+                        tls.listener());
+        Brokers brokers;
+        try {
+            gateway.peers =
+                    gateways(settings, gateway.bind(address, entrance, () -> gateway.peers));
+            brokers =
+                    new Brokers(
+                            settings.bootstrap(),
+                            tls.cluster(),
+                            gateway.memory.maxRequestBytes(),
+                            gateway.threads);
+        } catch (IOException | RuntimeException e) {
+            stop(gateway.threads);
+            throw e;
+        }
         gateway.every(FILE_CHECK_S, files::refresh);
-        gateway.serve(files::authorization, settings.createsTopics(), () -> true, registry);
+        gateway.every(1, brokers::connect);
+        gateway.serve(
+                new Upstream(
+                        Optional.of(brokers),
+                        client -> brokers.recordsOn(client.eventLoop()),
+                        files::authorization,
+                        Optional.empty()),
+                settings.createsTopics(),
+                () -> true,
+                registry);
         return gateway;
     }
 
     /** Starts the gateway of a node, which has no identity of its own. */
     public static KafkaGateway start(NodeSettings settings, MeterRegistry registry)
             throws IOException {
-        GatewayTls tls =
-                settings.certificate().isPresent()
-                        ? new NodeCertificate(settings.certificate().get()).contexts()
-                        : GatewayTls.NONE;
-        Nodes nodes =
-                new Nodes(new Topology.Node(settings.brokerId(), settings.advertised(), null));
-        KafkaGateway gateway =
-                new KafkaGateway(
-                        new InetSocketAddress(settings.listen().host(), settings.listen().port()),
-                        List.of(settings.api()),
-                        tls,
-                        settings.heapBytes(),
-                        port -> nodes,
-                        Optional.of(settings.localApi()));
-        gateway.serve(Optional::empty, settings.createsTopics(), settings.hasJoined(), registry);
-        LOG.info(
-                "serving Kafka's protocol on {}, advertised as {}",
-                settings.listen(),
-                settings.advertised());
+        KafkaGateway gateway = new KafkaGateway(settings.heapBytes());
+        gateway.peers = nodes(settings, settings.listeners().get(0));
+        try {
+            for (KafkaListener each : settings.listeners()) {
+                Nodes nodes = nodes(settings, each);
+                var unused =
+                        gateway.bind(
+                                new InetSocketAddress(each.listen().host(), each.listen().port()),
+                                entrance(each, settings.tls()),
+                                () -> nodes);
+            }
+        } catch (IOException | RuntimeException e) {
+            stop(gateway.threads);
+            throw e;
+        }
+        gateway.serve(
+                new Upstream(
+                        Optional.empty(),
+                        settings.localApi(),
+                        Optional::empty,
+                        settings.tls().map(KafkaTls::judge)),
+                settings.createsTopics(),
+                settings.hasJoined(),
+                registry);
+        for (KafkaListener each : settings.listeners()) {
+            LOG.info(
+                    "serving Kafka's protocol on {}, advertised as {}, for {}",
+                    each.listen(),
+                    each.advertised(),
+                    KafkaListener.settingFor(each.protocols()));
+        }
         return gateway;
+    }
+
+    private static Nodes nodes(NodeSettings settings, KafkaListener listener) {
+        return new Nodes(
+                new Topology.Node(settings.brokerId(), listener.advertised(), null),
+                listener.name());
+    }
+
+    private static Entrance entrance(KafkaListener listener, Optional<KafkaTls> tls) {
+        Set<Protocol> protocols = listener.protocols();
+        return new Entrance(
+                protocols,
+                protocols.stream().anyMatch(Protocol::hasTls)
+                        ? Optional.of(
+                                new CurrentSslContext(
+                                        new NodeCertificate(
+                                                tls.orElseThrow().shown(),
+                                                protocols.contains(Protocol.SSL))))
+                        : Optional.empty());
+    }
+
+    /** Takes an address without serving it, and returns its port. */
+    private int bind(InetSocketAddress address, Entrance entrance, Supplier<Peers> shown)
+            throws IOException {
+        return listener.bind(
+                address,
+                entrance,
+                channel -> new Session(services, entrance, shown.get(), channel));
     }
 
     private static Gateways gateways(GatewaySettings settings, int port) {
@@ -184,7 +227,7 @@ public final class KafkaGateway implements AutoCloseable {
                 && settings.tls().isEmpty()
                 && !settings.insecure()) {
             throw new IllegalArgumentException(
-                    "%s can be reached from other machines, and every client would have this command's permissions. Require TLS and tokens with --kafka-cert and --kafka-key, or set --insecure"
+                    "%s can be reached from other machines, and every client would have this command's permissions. Require TLS and a sign-in with --kafka-cert and --kafka-key, or set --insecure"
                             .formatted(settings.listen()));
         }
         if (address.getAddress().isAnyLocalAddress() && settings.advertised().isEmpty()) {
@@ -197,11 +240,32 @@ public final class KafkaGateway implements AutoCloseable {
     }
 
     private void serve(
-            Supplier<Optional<String>> authorization,
+            Upstream upstream,
             boolean createsTopics,
             BooleanSupplier isReady,
             MeterRegistry registry) {
-        every(1, brokers::connect);
+        Coordinator coordinator =
+                new Coordinator(
+                        address().toString(),
+                        memory.groupBytes(),
+                        GroupReports::members,
+                        groupThread);
+        SignedInUsers users = new SignedInUsers();
+        services =
+                new Services(
+                        upstream.brokers,
+                        upstream.channels,
+                        upstream.authorization,
+                        upstream.certificates,
+                        users,
+                        failedSignIns,
+                        coordinator,
+                        new ProducerIds(),
+                        silentProducers,
+                        unreadable,
+                        new RequestMetrics(registry),
+                        memory,
+                        createsTopics);
         if (peers instanceof Gateways gateways) {
             upkeep.setCorePoolSize(1 + gateways.others().size()); // probes block
             gateways.others().forEach(other -> every(1, () -> gateways.probe(other)));
@@ -209,25 +273,14 @@ public final class KafkaGateway implements AutoCloseable {
         coordinator.start();
         GatewayBudgets budgets = new GatewayBudgets(memory, listener::use, coordinator::use);
         every(1, () -> budgets.takeWarnings(System.nanoTime()).forEach(LOG::warn));
-        registerGauges(registry);
-        Services services =
-                new Services(
-                        brokers,
-                        records,
-                        authorization,
-                        coordinator,
-                        peers,
-                        new ProducerIds(),
-                        silentProducers,
-                        unreadable,
-                        new RequestMetrics(registry),
-                        memory,
-                        tls.listener().isPresent(),
-                        createsTopics);
-        listener.accept(channel -> new Session(services, channel), isReady);
+        var unused =
+                upkeep.scheduleWithFixedDelay(
+                        users::review, 0, SignedInUsers.INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
+        registerGauges(registry, coordinator);
+        listener.accept(isReady);
     }
 
-    private void registerGauges(MeterRegistry registry) {
+    private void registerGauges(MeterRegistry registry, Coordinator coordinator) {
         Gauge.builder(
                         "taffrail.kafka.unreadable.partitions",
                         () -> unreadable.count(System.nanoTime()))
@@ -249,7 +302,7 @@ public final class KafkaGateway implements AutoCloseable {
         var unused = upkeep.scheduleWithFixedDelay(task, 0, seconds, TimeUnit.SECONDS);
     }
 
-    /** Returns the address for Kafka's clients. */
+    /** Returns the address for Kafka's clients, which is that of the first listener. */
     public HostPort address() {
         return peers.self().address();
     }
@@ -271,7 +324,10 @@ public final class KafkaGateway implements AutoCloseable {
 
     /** Leaves all groups with their members to the next gateway that they call. Blocks. */
     public void handOverGroups() {
-        coordinator.handOver().completeOnTimeout(null, HAND_OVER_S, TimeUnit.SECONDS).join();
+        services.coordinator()
+                .handOver()
+                .completeOnTimeout(null, HAND_OVER_S, TimeUnit.SECONDS)
+                .join();
     }
 
     /**
@@ -297,7 +353,7 @@ public final class KafkaGateway implements AutoCloseable {
         handOverGroups();
         listener.close();
         upkeep.shutdownNow();
-        brokers.close();
+        services.brokers().ifPresent(Brokers::close);
         stop(threads);
         groupThread.shutdownNow();
         closed.countDown();

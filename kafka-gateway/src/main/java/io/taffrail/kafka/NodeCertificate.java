@@ -2,93 +2,62 @@
 package io.taffrail.kafka;
 
 import io.netty.handler.ssl.SslContext;
-import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.net.Socket;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
-import java.util.Optional;
 import java.util.function.Supplier;
-import javax.net.ssl.SSLEngine;
-import javax.net.ssl.X509ExtendedTrustManager;
+import javax.net.ssl.X509TrustManager;
 
-/**
- * Certificate of the node in whose process a gateway runs. The gateway shows it to clients, and
- * trusts no other server. It never shows it to the node. Thread-safe.
- */
-final class NodeCertificate extends X509ExtendedTrustManager {
+/** TLS context of a listener with the certificate that its node shows at present. Thread-safe. */
+final class NodeCertificate implements Supplier<SslContext> {
     private final Supplier<TlsIdentity> shown;
+    private final boolean asksForCertificate;
     private TlsIdentity inUse; // null before the first connection
-    private SslContext listener;
+    private SslContext context;
 
-    NodeCertificate(Supplier<TlsIdentity> shown) {
+    NodeCertificate(Supplier<TlsIdentity> shown, boolean asksForCertificate) {
         this.shown = shown;
+        this.asksForCertificate = asksForCertificate;
     }
 
-    GatewayTls contexts() throws IOException {
-        return new GatewayTls(
-                Optional.of(new CurrentSslContext(this::listener)),
-                Optional.of(TlsContexts.client(Optional.empty(), this)));
-    }
-
-    private synchronized SslContext listener() {
+    @Override
+    public synchronized SslContext get() {
         TlsIdentity now = shown.get();
         if (!now.equals(inUse)) {
             try {
-                listener = TlsContexts.serverOfOtherProtocols(now);
+                context =
+                        asksForCertificate
+                                ? TlsContexts.serverOfOtherProtocols(now, new JudgedLater())
+                                : TlsContexts.serverOfOtherProtocols(now);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
             inUse = now;
         }
-        return listener;
+        return context;
     }
 
-    /** Compares no host, because the certificate need not name the loopback address. */
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        if (!Arrays.equals(chain[0].getEncoded(), shown.get().chain()[0].getEncoded())) {
-            throw new CertificateException("the server is not this node");
+    /**
+     * Accepts every client's chain, so the handshake proves only that the client has its key. The
+     * node checks the chain before it counts as an identity (U8). A client that signs in with SASL
+     * may show a certificate of another CA, as librdkafka does if it has one.
+     */
+    private static final class JudgedLater implements X509TrustManager {
+        @Override
+        public void checkClientTrusted(X509Certificate[] chain, String type) {}
+
+        @Override
+        public void checkServerTrusted(X509Certificate[] chain, String type)
+                throws CertificateException {
+            throw new CertificateException("a listener trusts no server");
         }
-    }
 
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket)
-            throws CertificateException {
-        checkServerTrusted(chain, type);
-    }
-
-    @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
-        checkServerTrusted(chain, type);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type)
-            throws CertificateException {
-        throw new CertificateException("the gateway accepts no client certificates");
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket)
-            throws CertificateException {
-        checkClientTrusted(chain, type);
-    }
-
-    @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine)
-            throws CertificateException {
-        checkClientTrusted(chain, type);
-    }
-
-    @Override
-    public X509Certificate[] getAcceptedIssuers() {
-        return new X509Certificate[0];
+        @Override
+        public X509Certificate[] getAcceptedIssuers() {
+            return new X509Certificate[0];
+        }
     }
 }

@@ -2,36 +2,51 @@
 package io.taffrail.broker.admin;
 
 import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.UserTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.api.v1.AlterAccessResponse;
 import io.taffrail.api.v1.CheckAccessRequest;
 import io.taffrail.api.v1.CheckAccessResponse;
+import io.taffrail.api.v1.DescribeAccessRequest;
 import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.security.SecurityConfig;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.KafkaAcl;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.UserChange;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Methods of AdminService for access rules and quotas. */
+/** Methods of AdminService for access rules, quotas and users. */
 final class AccessMethods {
     private static final Duration AT_MOST = Duration.ofSeconds(30);
     private static final Duration CATCH_UP = Duration.ofSeconds(1);
     private static final int MAX_ITEMS = 1_000;
 
+    private static final int SECRET_BYTES = 16;
+
+    private final SecureRandom random = new SecureRandom();
     private final ClusterView view;
     private final ActiveController controller;
     private final Optional<SecurityConfig> security;
@@ -44,22 +59,26 @@ final class AccessMethods {
     }
 
     CompletableFuture<AlterAccessResponse> alter(AlterAccessRequest request) {
-        InvalidArgument.unlessWithin(
-                1,
-                request.getAddedRulesCount()
-                        + request.getRemovedRulesCount()
-                        + request.getQuotasCount(),
-                MAX_ITEMS,
-                "request");
-        try {
-            PatternChecks.requireMatchable(AccessTranslator.toModel(request));
-        } catch (IllegalArgumentException e) {
-            throw InvalidArgument.of("request", e.getMessage());
+        AccessChange change = valid("request", () -> checked(AccessTranslator.toModel(request)));
+        InvalidArgument.unlessWithin(1, change.size(), MAX_ITEMS, "request");
+        if (change.hasUsersOrAcls()) { // an older controller would leave them out
+            Optional<LogFailure> refusal =
+                    LowFeatureLevel.refusal(
+                            view.image(), FeatureLevel.USERS, "users and Kafka's ACLs");
+            if (refusal.isPresent()) {
+                throw StatusTranslator.toException(refusal.get());
+            }
         }
-        return controller
-                .administer(
-                        AdministerRequest.newBuilder().setAlterAccess(request).build(),
-                        CallDeadline.remaining(AT_MOST))
+        AlterAccessRequest.Builder complete =
+                AccessTranslator.toProto(
+                                change.withUsers(
+                                        change.users().stream().map(this::withSecret).toList()))
+                        .toBuilder()
+                        .setValidateOnly(request.getValidateOnly());
+        AdministerRequest wish = AdministerRequest.newBuilder().setAlterAccess(complete).build();
+        Duration patience = CallDeadline.remaining(AT_MOST);
+        return confirmRights(CallRights.current(), patience)
+                .thenCompose(allowed -> controller.administer(wish, patience))
                 .thenApply(
                         done ->
                                 AlterAccessResponse.newBuilder()
@@ -67,27 +86,80 @@ final class AccessMethods {
                                         .build());
     }
 
-    CompletableFuture<DescribeAccessResponse> describe() {
+    /**
+     * Fails unless the caller is an administrator now. At a broker that lags, a former one could
+     * make itself one again.
+     */
+    private CompletableFuture<Void> confirmRights(CallRights caller, Duration atMost) {
+        if (caller.principal().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return view.confirmed(atMost)
+                .thenAccept(
+                        image -> {
+                            Optional<LogFailure> refusal =
+                                    image.isPresent()
+                                            ? caller.refusalOf(
+                                                    Permission.onCluster(Operation.ADMIN))
+                                            : Optional.of(
+                                                    LogFailure.of(
+                                                            LogError.LEADER_UNKNOWN,
+                                                            "this broker cannot confirm with a controller that its access rules are current"));
+                            if (refusal.isPresent()) {
+                                throw StatusTranslator.toException(refusal.get());
+                            }
+                        });
+    }
+
+    private AccessChange checked(AccessChange change) {
+        PatternChecks.requireMatchable(change);
+        change.addedAcls().forEach(this::requireMappedPrincipal);
+        if (change.users().stream()
+                .flatMap(user -> user.verifiers().stream())
+                .anyMatch(verifier -> !verifier.secret().isEmpty())) {
+            throw new IllegalArgumentException("the secret of a verifier must be empty");
+        }
+        return change;
+    }
+
+    /** Refuses Kafka's usual name of a certificate, if principals are never whole subjects (A1). */
+    private void requireMappedPrincipal(KafkaAcl acl) {
+        String name = acl.principal().text();
+        if (name.startsWith(NamePattern.CERTIFICATE)
+                && name.contains("=")
+                && security.filter(config -> !config.mapping().usesSubject()).isPresent()) {
+            throw new IllegalArgumentException(
+                    "no client can have the principal %s, because security.certificate.mapping takes only a part of a certificate. Write User:cert:COMMON_NAME, or add 'subject' to that setting"
+                            .formatted(name));
+        }
+    }
+
+    private UserChange withSecret(UserChange user) {
+        byte[] secret = new byte[SECRET_BYTES];
+        random.nextBytes(secret);
+        return new UserChange(
+                user.name(),
+                user.verifiers().stream().map(verifier -> verifier.withSecret(secret)).toList(),
+                user.removed(),
+                user.mustBeNew());
+    }
+
+    CompletableFuture<DescribeAccessResponse> describe(DescribeAccessRequest request) {
         NoMetadata.refuse(view.image());
         return view.catchUp(CATCH_UP)
-                .thenApply(
-                        image -> {
-                            DescribeAccessResponse.Builder response =
-                                    DescribeAccessResponse.newBuilder();
-                            image.access()
-                                    .rules()
-                                    .forEach(
-                                            rule ->
-                                                    response.addRules(
-                                                            AccessTranslator.toProto(rule)));
-                            image.access()
-                                    .quotas()
-                                    .forEach(
-                                            quota ->
-                                                    response.addQuotas(
-                                                            AccessTranslator.toProto(quota)));
-                            return response.build();
-                        });
+                .thenApply(image -> describe(image.access(), request.getSeparateKafkaAcls()));
+    }
+
+    private static DescribeAccessResponse describe(AccessPolicy policy, boolean separatesAcls) {
+        DescribeAccessResponse.Builder response = DescribeAccessResponse.newBuilder();
+        (separatesAcls ? policy.rules() : policy.rulesInEffect())
+                .forEach(rule -> response.addRules(AccessTranslator.toProto(rule)));
+        if (separatesAcls) {
+            policy.acls().forEach(acl -> response.addKafkaAcls(AccessTranslator.toProto(acl)));
+        }
+        policy.quotas().forEach(quota -> response.addQuotas(AccessTranslator.toProto(quota)));
+        policy.users().forEach(user -> response.addUsers(UserTranslator.describe(user)));
+        return response.build();
     }
 
     CompletableFuture<CheckAccessResponse> check(CheckAccessRequest request) {

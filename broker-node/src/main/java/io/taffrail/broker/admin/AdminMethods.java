@@ -123,7 +123,7 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getReplaceDiskMethod(), brokers::replaceDisk),
                 unary(AdminServiceGrpc.getFinalizeFeatureLevelMethod(), featureLevel::raise),
                 unary(AdminServiceGrpc.getAlterAccessMethod(), access::alter),
-                unary(AdminServiceGrpc.getDescribeAccessMethod(), request -> access.describe()),
+                unary(AdminServiceGrpc.getDescribeAccessMethod(), access::describe),
                 unary(AdminServiceGrpc.getCheckAccessMethod(), access::check),
                 unary(AdminServiceGrpc.getDescribeCallerMethod(), request -> access.caller()),
                 watchCluster.definition());

@@ -11,6 +11,8 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.Endpoint;
+import java.util.stream.Collectors;
 
 /** Translator of registered brokers to what clients see of them. */
 final class BrokerDescriptions {
@@ -38,6 +40,11 @@ final class BrokerDescriptions {
     static BrokerAddress clientAddress(BrokerEntry broker) {
         return BrokerAddress.newBuilder()
                 .setKafkaAddress(broker.kafkaAddress().map(HostPort::toString).orElse(""))
+                .putAllKafkaListeners(
+                        broker.kafkaListeners().stream()
+                                .collect(
+                                        Collectors.toMap(
+                                                Endpoint::name, each -> each.address().toString())))
                 .setBrokerId(broker.brokerId())
                 .setAddress(address(broker))
                 .setRack(broker.rack().orElse(""))

@@ -85,7 +85,7 @@ final class ConfigTable {
                     ValueType.advertisedAddress(),
                     "",
                     "Address at which clients and other nodes reach `api.listen`. Empty: the"
-                            + " same address.");
+                            + " same address, or for 0.0.0.0 and [::] that of this node in `controllers`.");
     static final ConfigKey<HostPort> RAFT_LISTEN =
             new ConfigKey<>(
                     "raft.listen",

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
-import static io.taffrail.broker.config.ConfigTable.API_ADVERTISED;
 import static io.taffrail.broker.config.ConfigTable.API_LISTEN;
 import static io.taffrail.broker.config.ConfigTable.CONTROLLERS;
 import static io.taffrail.broker.config.ConfigTable.DEFAULT_REPLICATION_FACTOR;
@@ -59,7 +58,7 @@ final class Conflicts {
     }
 
     private void advertisedIsKnown() {
-        if (!values.sound(API_LISTEN, API_ADVERTISED) || values.get(API_ADVERTISED).isPresent()) {
+        if (!AdvertisedApi.isSound(values) || AdvertisedApi.of(values).isPresent()) {
             return;
         }
         HostPort listener = values.get(API_LISTEN);
@@ -68,7 +67,10 @@ final class Conflicts {
                     values.describe(API_LISTEN)
                             + ", to which other machines cannot connect: set"
                             + " api.advertised to the address at which they"
-                            + " reach this node");
+                            + " reach this node"
+                            + (AdvertisedApi.lacksId(values)
+                                    ? ", or node.id to its number in controllers"
+                                    : ""));
         }
         listener.obstacle()
                 .ifPresent(why -> problems.add(values.describe(API_LISTEN) + ": " + why));
@@ -101,7 +103,7 @@ final class Conflicts {
         }
     }
 
-    private static boolean collide(HostPort one, HostPort other) {
+    static boolean collide(HostPort one, HostPort other) {
         boolean sameHost =
                 one.host().equals(other.host())
                         || Hosts.isWildcard(one.host())

@@ -68,7 +68,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
     private ListenConfig listen() {
         return new ListenConfig(
                 values.get(ConfigTable.API_LISTEN),
-                values.get(ConfigTable.API_ADVERTISED),
+                AdvertisedApi.of(values),
                 values.get(ConfigTable.RAFT_LISTEN),
                 values.get(ConfigTable.HTTP_LISTEN),
                 KafkaKeys.assemble(values));

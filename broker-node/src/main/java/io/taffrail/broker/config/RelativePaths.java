@@ -10,7 +10,8 @@ import java.util.Set;
 
 /**
  * Meaning of relative paths in the configuration. They start at the working directory. A file that
- * the node only reads may also be beside the configuration file that names it.
+ * the node only reads may also be beside the configuration file that names it. With $HERE/ in
+ * front, a path in that file is always beside it.
  */
 public final class RelativePaths {
     private static final Set<String> READ =
@@ -28,6 +29,8 @@ public final class RelativePaths {
     /** Keys of what a node creates. Their place must not depend on what exists. */
     private static final Set<String> WRITTEN = Set.of("data.dir", "audit.file", "tier.store");
 
+    private static final String HERE = "$HERE/";
+
     private RelativePaths() {}
 
     /**
@@ -39,6 +42,11 @@ public final class RelativePaths {
     }
 
     private static GivenValue resolve(Path file, GivenValue given) {
+        if (given.value().startsWith(HERE)
+                && (READ.contains(given.key()) || WRITTEN.contains(given.key()))) {
+            File named = new File(folderOf(file).toFile(), given.value().substring(HERE.length()));
+            return new GivenValue(given.key(), named.toString(), given.where());
+        }
         if (!isMissing(given.key(), given.value())) {
             return given;
         }

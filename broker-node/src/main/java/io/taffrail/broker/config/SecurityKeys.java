@@ -82,7 +82,7 @@ final class SecurityKeys {
                     "jwt.issuer",
                     ValueType.optionalName(),
                     "",
-                    "Claim `iss` of accepted bearer tokens. Empty: no tokens are " + "accepted.");
+                    "Claim `iss` of accepted JSON Web Tokens. Empty: none are accepted.");
     private static final ConfigKey<Optional<String>> AUDIENCE =
             new ConfigKey<>(
                     "jwt.audience",
@@ -230,9 +230,12 @@ final class SecurityKeys {
                 List.of(ISSUER, AUDIENCE, JWKS));
     }
 
-    /** Returns whether callers need an identity, and tokens are not accepted. */
-    static boolean needsCertificates(ConfigValues values) {
-        return values.sound(CERTIFICATE, MODE, ISSUER) && !isOpen(values) && !isSet(values, ISSUER);
+    static boolean hasSoundMode(ConfigValues values) {
+        return values.sound(CERTIFICATE, MODE);
+    }
+
+    static boolean hasCertificate(ConfigValues values) {
+        return isSet(values, CERTIFICATE);
     }
 
     private static void require(

@@ -3,13 +3,13 @@ package io.taffrail.broker.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
-import io.taffrail.api.transport.TlsIdentity;
-import io.taffrail.model.HostPort;
+import io.taffrail.api.transport.KafkaTls;
+import io.taffrail.model.config.KafkaListener;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
-import java.util.function.Supplier;
 
 /**
  * Server of Kafka's protocol in a node's process. The command line supplies it, so it reaches the
@@ -19,22 +19,18 @@ public interface KafkaPort extends AutoCloseable {
     /**
      * Settings that the node chooses for it.
      *
-     * @param api address at which this machine reaches the node's API
-     * @param localApi returns a channel to that API without a socket, for the calls of one client.
-     *     Its calls ignore flow control and executors: they run on the client's event loop, on
-     *     which this must be called, after the TLS handler was added
-     * @param certificate returns the certificate that the API shows; empty if clients need no
-     *     identity
+     * @param localApi returns a channel to the node's API without a socket, for the calls of one
+     *     client. Its calls ignore flow control and executors: they run on the client's event loop,
+     *     on which this must be called, after the TLS handler was added
+     * @param tls empty if the node has no certificate
      * @param hasJoined returns whether the broker has taken up its partitions since its start
      */
     record Site(
             int brokerId,
-            HostPort api,
             Function<Channel, io.grpc.Channel> localApi,
-            HostPort listen,
-            HostPort advertised,
+            List<KafkaListener> listeners,
             boolean createsTopics,
-            Optional<Supplier<TlsIdentity>> certificate,
+            Optional<KafkaTls> tls,
             long heapBytes,
             BooleanSupplier hasJoined,
             MeterRegistry registry) {}

@@ -13,7 +13,6 @@ import io.taffrail.broker.replication.Replicas;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
@@ -129,12 +128,7 @@ final class Membership {
         endpoints.add(
                 new Endpoint(
                         Endpoint.Kind.API, config.listen().advertised(setting.listen().port())));
-        config.listen()
-                .kafka()
-                .ifPresent(
-                        kafka ->
-                                endpoints.add(
-                                        new Endpoint(Endpoint.Kind.KAFKA, kafka.advertised())));
+        config.listen().kafka().ifPresent(kafka -> endpoints.addAll(kafka.endpoints()));
         return new BrokerIdentity(
                 setting.brokerId(),
                 incarnationId,
@@ -196,12 +190,11 @@ final class Membership {
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
-            if (setting.config().listen().kafka().isPresent()
-                    && image.featureLevel() < FeatureLevel.KAFKA_ENDPOINTS) {
-                onDeath.accept(
-                        "kafka.listen needs feature level %d, but the cluster has %d: remove the setting, upgrade all nodes, and run 'taffrail cluster finalize' first"
-                                .formatted(FeatureLevel.KAFKA_ENDPOINTS, image.featureLevel()));
-            }
+            setting.config()
+                    .listen()
+                    .kafka()
+                    .flatMap(kafka -> kafka.obstacleAt(image.featureLevel()))
+                    .ifPresent(onDeath);
             held.reachLevelOf(image, setting);
             held.tiers().follow(image);
             throttle(image);

@@ -182,6 +182,7 @@ public final class Node implements AutoCloseable {
                         config.limits().api().proxies(),
                         host,
                         this::image,
+                        directory::clusterId,
                         clock,
                         registry,
                         config.limits().memory());
@@ -373,7 +374,9 @@ public final class Node implements AutoCloseable {
         } catch (IOException e) {
             stop();
             throw new NodeStartException(
-                    e.getMessage() + ". Choose another address with kafka.listen", e);
+                    e.getMessage()
+                            + ". Choose another address with kafka.listen or kafka.listeners",
+                    e);
         }
     }
 

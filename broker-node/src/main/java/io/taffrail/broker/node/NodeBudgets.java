@@ -35,7 +35,7 @@ final class NodeBudgets {
     }
 
     private static double useOf(AccessPolicy access) {
-        return (double) (access.rules().size() + access.quotas().size()) / AccessPolicy.MAX_SIZE;
+        return (double) access.size() / AccessPolicy.MAX_SIZE;
     }
 
     /** Number of replicas in the cluster, which is counted once for each image. Thread-safe. */

@@ -3,14 +3,13 @@ package io.taffrail.broker.node;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.taffrail.api.HealthKind;
+import io.taffrail.api.transport.KafkaTls;
 import io.taffrail.broker.admin.KafkaBatchLimit;
 import io.taffrail.broker.config.KafkaConfig;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.security.NodeSecurity;
 import io.taffrail.broker.server.ApiServer;
-import io.taffrail.model.HostPort;
 import java.io.IOException;
-import java.net.InetAddress;
 import java.util.Optional;
 
 /**
@@ -28,7 +27,10 @@ final class NodeKafka implements AutoCloseable {
         this.broker = broker;
     }
 
-    /** Listens on kafka.listen, which must be set, in front of the node's API. */
+    /**
+     * Listens on the addresses for Kafka's clients, of which there must be one, in front of the
+     * node's API.
+     */
     static NodeKafka start(
             KafkaPort.Starter starter,
             NodeConfig config,
@@ -41,25 +43,17 @@ final class NodeKafka implements AutoCloseable {
         KafkaPort.Site site =
                 new KafkaPort.Site(
                         config.nodeId(),
-                        reachable(api.address()),
                         api::connectLocally,
-                        wanted.listen(),
-                        wanted.advertised(),
+                        wanted.listeners(),
                         wanted.createsTopics(),
-                        security.filter(secured -> !secured.config().acceptsPlaintext())
-                                .map(secured -> secured::shown),
+                        security.map(
+                                secured -> new KafkaTls(secured::shown, secured::judgeKafkaClient)),
                         config.limits().memory().kafkaBytes(),
                         broker::hasJoined,
                         registry);
         NodeKafka kafka = new NodeKafka(starter.start(site), config, broker);
         kafka.addNotices();
         return kafka;
-    }
-
-    private static HostPort reachable(HostPort api) throws IOException {
-        return InetAddress.getByName(api.host()).isAnyLocalAddress()
-                ? new HostPort(InetAddress.getLoopbackAddress().getHostAddress(), api.port())
-                : api;
     }
 
     private void addNotices() {
@@ -92,7 +86,8 @@ final class NodeKafka implements AutoCloseable {
                 .anyMatch(
                         other ->
                                 other.brokerId() != config.nodeId()
-                                        && other.kafkaAddress().isPresent());
+                                        && (other.kafkaAddress().isPresent()
+                                                || !other.kafkaListeners().isEmpty()));
     }
 
     /** Closes the port once its producers have gone to other brokers. */

@@ -6,9 +6,12 @@ import com.google.common.cache.CacheBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.User;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
@@ -60,6 +63,11 @@ final class Accounts {
         return metadata.get();
     }
 
+    /** Returns a name that a refused caller gave, unless no user has it: it may be a password. */
+    Optional<String> existingUser(String name) {
+        return image().access().user(name).map(User::name);
+    }
+
     /** Returns whether the caller may use the internal services. */
     boolean isNode(Caller caller) {
         return caller.equals(Caller.PLAINTEXT) || config.isNode(caller.principal());
@@ -67,10 +75,12 @@ final class Accounts {
 
     /**
      * Returns whether the rights of the caller are known. A node that has just started has not read
-     * the rules yet.
+     * the rules yet, nor the users, one of which may have the name of this caller's token (U7).
      */
-    boolean knows(Caller caller) {
-        return !image().brokers().isEmpty() || isPrivileged(caller);
+    boolean knows(Caller caller, boolean makesChange) {
+        return !image().brokers().isEmpty()
+                || (isPrivileged(caller)
+                        && !(makesChange && caller.principal().startsWith(NamePattern.TOKEN)));
     }
 
     private boolean isPrivileged(Caller caller) {

@@ -152,6 +152,14 @@ final class AuditLog implements AutoCloseable {
         add(refusals, subject, 2 * detail.length(), () -> write(line));
     }
 
+    /** Logs a caller that has proved no identity, with the user that it has claimed to be. */
+    void refusedIdentity(Subject subject, LogFailure why, Optional<String> user) {
+        refused(
+                subject,
+                user.map(name -> LogFailure.of(why.error(), why.message() + " (user " + name + ")"))
+                        .orElse(why));
+    }
+
     /** Logs a connection to a port whose TLS handshake failed. */
     void refusedHandshake(String port, SocketAddress address, Throwable cause) {
         Throwable root = Throwables.getRootCause(cause);

@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.grpc.Attributes;
+import io.grpc.Grpc;
+import io.grpc.ServerCall;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.model.Clock;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.AccessPolicy;
 import java.io.IOException;
-import java.security.cert.X509Certificate;
-import java.time.Instant;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import javax.net.ssl.SSLPeerUnverifiedException;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
 /**
@@ -19,13 +26,46 @@ import javax.net.ssl.SSLSession;
 final class Authenticator implements AutoCloseable {
     private static final String BEARER = "Bearer ";
 
+    /**
+     * Other end of a call.
+     *
+     * @param session null without TLS
+     * @param isKafka whether it is a client of this node's Kafka port. Its listener then decides
+     *     whether a token needs TLS, and TLS has not checked its certificate
+     */
+    record Peer(SSLSession session, InetAddress address, boolean isKafka) {
+        static Peer of(ServerCall<?, ?> call) {
+            Attributes attributes = call.getAttributes();
+            return new Peer(
+                    attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
+                    ((InetSocketAddress) attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
+                            .getAddress(),
+                    attributes.get(Connections.KEY).isLocal());
+        }
+
+        boolean maySendSecrets() {
+            return session != null || isKafka;
+        }
+    }
+
     private final SecurityConfig config;
-    private final Clock clock;
+    private final ClientCertificates certificates;
+    private final Passwords passwords;
+    private final Supplier<AccessPolicy> policy;
     private final Optional<TokenVerifier> tokens;
 
-    Authenticator(SecurityConfig config, Clock clock, MemoryPlan memory) throws IOException {
+    Authenticator(
+            SecurityConfig config,
+            ClientCertificates certificates,
+            Passwords passwords,
+            Supplier<AccessPolicy> policy,
+            Clock clock,
+            MemoryPlan memory)
+            throws IOException {
         this.config = config;
-        this.clock = clock;
+        this.certificates = certificates;
+        this.passwords = passwords;
+        this.policy = policy;
         this.tokens =
                 config.tokens().isPresent()
                         ? Optional.of(new TokenVerifier(config.tokens().get(), clock, memory))
@@ -35,79 +75,83 @@ final class Authenticator implements AutoCloseable {
     /**
      * Returns the caller, or fails with a {@link RefusedException}. Does not block.
      *
-     * @param session null without TLS
      * @param authorization value of that header, or null
      */
-    CompletableFuture<Caller> identify(SSLSession session, String authorization) {
+    CompletableFuture<Caller> identify(Peer peer, String authorization) {
         try {
-            if (session == null) {
-                if (!config.acceptsPlaintext()) {
-                    throw Caller.unknown("this node serves only TLS");
-                }
-                return CompletableFuture.completedFuture(Caller.PLAINTEXT);
+            if (authorization != null && peer.maySendSecrets()) {
+                return byToken(
+                        peer,
+                        tokenIn(authorization)
+                                .orElseThrow(
+                                        () ->
+                                                Caller.unknown(
+                                                        "the header authorization must be 'Bearer TOKEN'")));
             }
-            return authorization == null
-                    ? CompletableFuture.completedFuture(byCertificate(session))
-                    : byToken(session, authorization);
+            if (peer.session != null) {
+                return completedFuture(
+                        peer.isKafka
+                                ? certificates.ofKafkaClient(peer.session)
+                                : certificates.ofVerified(peer.session));
+            }
+            if (!config.acceptsPlaintext()) {
+                throw Caller.unknown("this node serves only TLS");
+            }
+            return completedFuture(Caller.PLAINTEXT);
         } catch (RefusedException e) {
-            return CompletableFuture.failedFuture(e);
+            return failedFuture(e);
         }
     }
 
-    private Caller byCertificate(SSLSession session) throws RefusedException {
-        X509Certificate certificate;
-        try {
-            certificate = (X509Certificate) session.getPeerCertificates()[0];
-        } catch (SSLPeerUnverifiedException e) {
-            throw Caller.unknown(
-                    "the call has no token, and no client certificate from a CA that this node trusts");
-        }
-        Instant expiry = certificate.getNotAfter().toInstant();
-        if (expiry.toEpochMilli() < clock.wallMs()) { // a resumed session is not checked by TLS
-            throw Caller.unknown(
-                    "the client certificate expired at "
-                            + expiry
-                            + "; its subject is "
-                            + certificate.getSubjectX500Principal());
-        }
-        return new Caller(
-                config.mapping()
-                        .principalOf(certificate)
-                        .orElseThrow(
-                                () ->
-                                        Caller.unknown(
-                                                "no rule of security.certificate.mapping matches "
-                                                        + certificate.getSubjectX500Principal())),
-                Long.MAX_VALUE);
+    private static Optional<String> tokenIn(String authorization) {
+        return authorization != null
+                        && authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())
+                ? Optional.of(authorization.substring(BEARER.length()).strip())
+                : Optional.empty();
     }
 
-    private CompletableFuture<Caller> byToken(SSLSession session, String authorization)
-            throws RefusedException {
-        TokenVerifier verifier =
-                tokens.orElseThrow(
+    /** Returns the name that a header claims, or an empty text. It may be a mistyped password. */
+    static String claimedName(String authorization) {
+        return tokenIn(authorization).map(Authenticator::nameInToken).orElse("");
+    }
+
+    static String nameInToken(String token) {
+        String rest =
+                token.startsWith(UserKey.PREFIX) ? token.substring(UserKey.PREFIX.length()) : token;
+        return rest.substring(0, Math.max(0, rest.indexOf(':')));
+    }
+
+    /** Returns the caller of a user's key, a name with a password, or a JSON Web Token. */
+    CompletableFuture<Caller> byToken(Peer peer, String token) throws RefusedException {
+        if (token.startsWith(UserKey.PREFIX)) {
+            return completedFuture(passwords.checkKey(token).caller());
+        }
+        int colon = token.indexOf(':');
+        if (colon >= 0) {
+            return passwords
+                    .check(token.substring(0, colon), token.substring(colon + 1), peer.address)
+                    .thenApply(UserKey::caller);
+        }
+        return tokens.orElseThrow(
                         () ->
                                 Caller.unknown(
-                                        "this node accepts no tokens, because jwt.issuer is not set"));
-        if (!authorization.regionMatches(true, 0, BEARER, 0, BEARER.length())) {
-            throw Caller.unknown("the header authorization must be 'Bearer TOKEN'");
+                                        "the token is not NAME:PASSWORD, and this node accepts no other tokens, because jwt.issuer is not set"))
+                .verify(token)
+                .thenCompose(verified -> callerOf(verified, peer));
+    }
+
+    private CompletableFuture<Caller> callerOf(VerifiedToken token, Peer peer) {
+        try {
+            Caller caller = token.callerOn(peer.session);
+            if (!caller.isValidIn(policy.get())) {
+                throw Caller.unknown(
+                        caller.principal()
+                                + " is a user with a password, so a JSON Web Token cannot have this name");
+            }
+            return completedFuture(caller);
+        } catch (RefusedException e) {
+            return failedFuture(e);
         }
-        String token = authorization.substring(BEARER.length()).strip();
-        CompletableFuture<Caller> caller = new CompletableFuture<>();
-        var unused =
-                verifier.verify(token)
-                        .whenComplete(
-                                (verified, refusal) -> {
-                                    if (refusal != null) {
-                                        caller.completeExceptionally(refusal);
-                                        return;
-                                    }
-                                    try {
-                                        caller.complete(verified.callerOn(session));
-                                    } catch (RefusedException e) {
-                                        caller.completeExceptionally(e);
-                                    }
-                                });
-        return caller;
     }
 
     boolean cannotFetchKeys() {
@@ -122,5 +166,6 @@ final class Authenticator implements AutoCloseable {
     @Override
     public void close() {
         tokens.ifPresent(TokenVerifier::close);
+        passwords.close();
     }
 }

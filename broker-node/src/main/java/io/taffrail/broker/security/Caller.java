@@ -5,15 +5,19 @@ import com.google.common.base.Ascii;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Permission;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Proven identity of a caller.
  *
  * @param expiresMs time at which its calls end
+ * @param key present if it is a user with a password
  */
-record Caller(String principal, long expiresMs) {
+record Caller(String principal, long expiresMs, Optional<UserKey> key) {
     /** Caller without TLS, while the node still accepts those. */
     static final Caller PLAINTEXT = new Caller("plaintext", Long.MAX_VALUE);
 
@@ -22,6 +26,21 @@ record Caller(String principal, long expiresMs) {
 
     /** Limit for a name in a refusal. No handler has checked its length yet. */
     private static final int NAME_CHARACTERS = 300;
+
+    Caller(String principal, long expiresMs) {
+        this(principal, expiresMs, Optional.empty());
+    }
+
+    /**
+     * Returns false if its password has changed (U3), or if it has a JSON Web Token with the name
+     * of a user (U7).
+     */
+    boolean isValidIn(AccessPolicy policy) {
+        return key.isPresent()
+                ? key.get().isValidIn(policy)
+                : !principal.startsWith(NamePattern.TOKEN)
+                        || policy.user(principal.substring(NamePattern.TOKEN.length())).isEmpty();
+    }
 
     /** Returns the refusal of a caller that has proved nothing. */
     static RefusedException unknown(String why) {

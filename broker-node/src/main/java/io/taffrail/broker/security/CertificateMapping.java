@@ -45,6 +45,11 @@ public record CertificateMapping(List<String> rules) {
         return Pattern.compile(rule.contains(":") ? rule.substring(rule.indexOf(':') + 1) : ".+");
     }
 
+    /** Returns whether a principal can be the whole subject of a certificate. */
+    public boolean usesSubject() {
+        return rules.stream().anyMatch(rule -> rule.startsWith("subject"));
+    }
+
     /** Returns the principal, or empty if no rule matches. */
     public Optional<String> principalOf(X509Certificate certificate) {
         for (String rule : rules) {

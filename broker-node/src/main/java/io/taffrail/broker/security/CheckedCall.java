@@ -18,6 +18,7 @@ import io.taffrail.broker.stream.StreamResponse;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.Rights;
@@ -63,6 +64,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     private ServerCall.Listener<Q> handler; // set by start
     private Runnable onEnd; // set by start
     private volatile Rights reviewed;
+    private AccessPolicy reviewedUsers; // null until the first review; on its thread
     private Future<?> delay = CompletableFuture.completedFuture(null);
     private volatile boolean halfClosed; // only then does a unary handler act
     private Q delayed; // by the quota; null if there is none
@@ -107,7 +109,10 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                         accounts.isNode(caller)
                                 ? Optional.empty()
                                 : Optional.of(caller.principal()),
-                        this::rights,
+                        () ->
+                                caller.isValidIn(accounts.image().access())
+                                        ? rights()
+                                        : AccessPolicy.EMPTY.rightsOf(caller.principal()),
                         missing -> link.loop().execute(() -> report(caller.lacksAll(missing))),
                         why -> link.loop().execute(() -> report(why)));
         handler =
@@ -250,6 +255,9 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     public void onHalfClose() {
         if (unaudited.get() != null) { // the rules may have changed since the last review
             missing(used).map(caller::lacks).ifPresent(this::revoke);
+            if (!caller.isValidIn(accounts.image().access())) {
+                revoke(Passwords.wrong().failure());
+            }
         }
         if (!responses.hasEnded()) {
             halfClosed = true;
@@ -294,8 +302,8 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     // The end
 
     /**
-     * Ends the call if its token has expired or its permissions are gone. On the thread of the
-     * reviews.
+     * Ends the call if its token has expired, or its password or permissions are gone. On the
+     * thread of the reviews.
      */
     @SuppressWarnings("ReferenceEquality") // rights are the same object until the policy changes
     void review(long nowMs) {
@@ -304,7 +312,15 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
             // audit log
         }
         Rights now = rights();
-        if (nowMs >= caller.expiresMs()) {
+        AccessPolicy policy = accounts.image().access();
+        boolean isRevoked = policy != reviewedUsers && !caller.isValidIn(policy);
+        reviewedUsers = policy;
+        if (isRevoked) {
+            end(
+                    LogFailure.of(
+                            LogError.RECONNECT,
+                            "the user of this call has changed; call again with the present password"));
+        } else if (nowMs >= caller.expiresMs()) {
             end(
                     LogFailure.of(
                             LogError.RECONNECT,

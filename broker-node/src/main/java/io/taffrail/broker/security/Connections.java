@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
@@ -13,9 +15,11 @@ import io.taffrail.api.transport.TrustedProxies;
 import io.taffrail.broker.connection.ProxiedCalls;
 import io.taffrail.broker.connection.TransportMemory;
 import io.taffrail.model.Clock;
+import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.NamePattern;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.security.MessageDigest;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +44,9 @@ final class Connections {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private record Address(RateLimit connections, RateLimit refusals) {}
+
+    /** Header with a password, and the caller that it has proved. */
+    private record SignedIn(String authorization, Caller caller) {}
 
     private final Clock clock;
     private final TrustedProxies proxies;
@@ -71,7 +78,7 @@ final class Connections {
     }
 
     Link open(Channel channel) {
-        Link link = new Link(channel);
+        Link link = new Link(channel, false);
         channel.pipeline().addFirst(link.input);
         if (proxies.contains(link.address.getAddress())) {
             return link; // it may connect for each call, or keep connections in reserve
@@ -84,7 +91,7 @@ final class Connections {
 
     /** Returns the state of a connection that another server reads. Its calls count as proxied. */
     Link openLocal(Channel channel) {
-        return new Link(channel);
+        return new Link(channel, true);
     }
 
     /** State of a connection. Belongs to its event loop. */
@@ -93,10 +100,14 @@ final class Connections {
         private final InetSocketAddress address;
         private Future<?> deadline = CompletableFuture.completedFuture(null);
         private final PausableInput input = new PausableInput();
+        private final boolean isLocal;
         private Optional<Caller> own = Optional.empty();
+        private Optional<SignedIn> signedIn = Optional.empty();
+        private volatile boolean hasIdentity;
 
-        private Link(Channel channel) {
+        private Link(Channel channel, boolean isLocal) {
             this.channel = channel;
+            this.isLocal = isLocal;
             this.address = (InetSocketAddress) channel.remoteAddress();
         }
 
@@ -109,13 +120,52 @@ final class Connections {
             return channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
         }
 
-        /** Returns the caller of calls without a token, if there was such a call before. */
-        Optional<Caller> own() {
-            return own;
+        /** Returns whether another server of this process reads the connection. */
+        boolean isLocal() {
+            return isLocal;
+        }
+
+        /**
+         * Returns the caller that an earlier call with the same header has proved. So guesses at
+         * this address do not lock out a client that is signed in (U4).
+         *
+         * @param authorization null for a call without a token
+         */
+        Optional<Caller> known(String authorization, AccessPolicy policy) {
+            if (authorization == null) {
+                return own;
+            }
+            // Any other header ends this, or a guesser who shares the connection could test freely.
+            signedIn =
+                    signedIn.filter(
+                                    last ->
+                                            MessageDigest.isEqual(
+                                                    last.authorization.getBytes(UTF_8),
+                                                    authorization.getBytes(UTF_8)))
+                            .filter(last -> last.caller.isValidIn(policy));
+            return signedIn.map(SignedIn::caller);
+        }
+
+        /** Remembers a user, unless a proxy has brought its call, whose clients differ. */
+        void onProved(ServerCall<?, ?> call, String authorization, Caller caller) {
+            if (caller.key().isPresent() && ProxiedCalls.clientOf(call).isEmpty()) {
+                signedIn = Optional.of(new SignedIn(authorization, caller));
+            }
+        }
+
+        /**
+         * Counts a refusal of SignIn. A connection that has had an identity is not paused, because
+         * it is that of a gateway with other clients (U5).
+         */
+        void onFailedSignIn(ServerCall<?, ?> call) {
+            if (!hasIdentity || ProxiedCalls.clientOf(call).isPresent()) {
+                onRefusal(call);
+            }
         }
 
         /** Called when the connection has proved an identity, even if it has made no call. */
         void keepOpen() {
+            hasIdentity = true;
             deadline.cancel(false);
         }
 

@@ -4,10 +4,10 @@ package io.taffrail.broker.security;
 import com.google.common.util.concurrent.MoreExecutors;
 import io.grpc.Attributes;
 import io.grpc.Context;
-import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerServiceDefinition;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.StatusTranslator;
@@ -15,6 +15,7 @@ import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.InternalErrors;
 import io.taffrail.broker.server.ApiSecurity;
+import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
@@ -42,6 +44,7 @@ final class Gate implements ApiSecurity {
     private final Connections connections;
     private final AuditLog audit;
     private final ExpiringCertificates expiring;
+    private final SignInCall.Service signIn;
     private final Set<CheckedCall<?, ?>> open = ConcurrentHashMap.newKeySet();
 
     Gate(
@@ -50,7 +53,9 @@ final class Gate implements ApiSecurity {
             Accounts accounts,
             Connections connections,
             AuditLog audit,
-            ExpiringCertificates expiring) {
+            ExpiringCertificates expiring,
+            Passwords passwords) {
+        this.signIn = new SignInCall.Service(authenticator, passwords, accounts, audit);
         this.expiring = expiring;
         this.tls = tls;
         this.authenticator = authenticator;
@@ -62,6 +67,11 @@ final class Gate implements ApiSecurity {
     @Override
     public SslContext tls(boolean forNode) {
         return forNode ? tls.get().apiForNodes() : tls.get().api();
+    }
+
+    @Override
+    public ServerServiceDefinition signIn() {
+        return signIn.definition();
     }
 
     @Override
@@ -78,7 +88,7 @@ final class Gate implements ApiSecurity {
     public void onHandshake(Attributes attributes, SSLSession session) {
         var unused =
                 authenticator
-                        .identify(session, null)
+                        .identify(new Authenticator.Peer(session, null, false), null)
                         .whenComplete(
                                 (caller, refusal) -> {
                                     if (caller == null || !accounts.isNode(caller)) {
@@ -94,8 +104,8 @@ final class Gate implements ApiSecurity {
     }
 
     /**
-     * Ends the calls whose token has expired or whose permission was revoked. Call this several
-     * times a second.
+     * Ends the calls whose token has expired, or whose password or permission is gone. Call this
+     * several times a second.
      */
     void review(long nowMs) {
         open.forEach(call -> call.review(nowMs));
@@ -126,36 +136,40 @@ final class Gate implements ApiSecurity {
         Connections.Link link = call.getAttributes().get(Connections.KEY);
         String authorization = headers.get(AUTHORIZATION);
         CompletableFuture<Caller> identity =
-                link.own()
-                        .filter(own -> authorization == null)
+                link.known(authorization, accounts.image().access())
                         .map(CompletableFuture::completedFuture)
                         .orElseGet(
                                 () ->
                                         authenticator.identify(
-                                                call.getAttributes()
-                                                        .get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
-                                                authorization));
+                                                Authenticator.Peer.of(call), authorization));
+        BiConsumer<Caller, Throwable> proceed =
+                (caller, refusal) -> {
+                    if (caller == null) {
+                        refuseIdentity(call, refusal, Authenticator.claimedName(authorization));
+                    } else {
+                        link.onIdentified(caller);
+                        link.onProved(call, authorization, caller);
+                        admit(call, caller, events, checked -> next.startCall(checked, headers));
+                    }
+                };
         var unused =
                 identity.whenCompleteAsync(
-                        (caller, refusal) ->
-                                events.resume(
-                                        () -> {
-                                            if (caller == null) {
-                                                refuse(
-                                                        call,
-                                                        Caller.ANONYMOUS,
-                                                        ((RefusedException) refusal).failure());
-                                            } else {
-                                                link.onIdentified(caller);
-                                                admit(
-                                                        call,
-                                                        caller,
-                                                        events,
-                                                        checked ->
-                                                                next.startCall(checked, headers));
-                                            }
-                                        }),
+                        (caller, refusal) -> events.resume(() -> proceed.accept(caller, refusal)),
                         identity.isDone() ? MoreExecutors.directExecutor() : link.loop());
+    }
+
+    private void refuseIdentity(ServerCall<?, ?> call, Throwable thrown, String claimedName) {
+        if (!(Futures.causeOf(thrown) instanceof RefusedException refused)) {
+            throw new IllegalStateException("the check of an identity has failed", thrown);
+        }
+        if (refused.failure().error() != LogError.LEADER_UNKNOWN) { // this node has just started
+            audit.refusedIdentity(
+                    AuditLog.Subject.of(Caller.ANONYMOUS, call),
+                    refused.failure(),
+                    accounts.existingUser(claimedName));
+            call.getAttributes().get(Connections.KEY).onRefusal(call);
+        }
+        CallEnd.with(call, StatusTranslator.toException(refused.failure()));
     }
 
     private <Q, R> void admit(
@@ -171,7 +185,7 @@ final class Gate implements ApiSecurity {
                     caller.principal(),
                     LogFailure.of(LogError.ACCESS_DENIED, nameOf(call) + " is not open to clients")
                             .with("principal", caller.principal()));
-        } else if (!accounts.knows(caller)) {
+        } else if (!accounts.knows(caller, access.get().change().isPresent())) {
             CallEnd.with(
                     call,
                     StatusTranslator.toException(

@@ -15,6 +15,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServiceDescriptor;
 import io.grpc.channelz.v1.ChannelzGrpc;
 import io.grpc.health.v1.HealthGrpc;
+import io.taffrail.api.UserTranslator;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.api.internal.v1.EpochServiceGrpc;
@@ -27,6 +28,7 @@ import io.taffrail.api.internal.v1.ShareServiceGrpc;
 import io.taffrail.api.internal.v1.SizeServiceGrpc;
 import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
@@ -56,8 +58,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Table of the permissions that each RPC needs. Every call needs an identity. A method without an
- * entry is refused to all.
+ * Table of the permissions that each RPC needs. Every call needs an identity, except for {@link
+ * SignInCall}. A method without an entry is refused to all.
  *
  * <p>Permissions come from the names in the request, so a refusal is the same whether a topic
  * exists or not.
@@ -275,9 +277,13 @@ final class MethodTable {
                         AdminServiceGrpc.getAddControllerMethod(),
                         AdminServiceGrpc.getRemoveControllerMethod(),
                         AdminServiceGrpc.getTransferControllerLeadershipMethod(),
-                        AdminServiceGrpc.getFinalizeFeatureLevelMethod(),
-                        AdminServiceGrpc.getAlterAccessMethod())
+                        AdminServiceGrpc.getFinalizeFeatureLevelMethod())
                 .forEach(method -> change(method, q -> List.of(Permission.onCluster(ADMIN))));
+        add(
+                AdminServiceGrpc.getAlterAccessMethod(),
+                (q, image) -> List.of(Permission.onCluster(ADMIN)),
+                Optional.of(q -> Optional.of(UserTranslator.withoutKeys((AlterAccessRequest) q))),
+                Optional.empty());
     }
 
     private void others() {

@@ -34,6 +34,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,6 +53,7 @@ public final class NodeSecurity implements AutoCloseable {
     private final Reloading<NodeTls> tls;
     private final TimedReader tlsFiles = new TimedReader("the TLS files", TimedReader.PATIENCE);
     private final Authenticator authenticator;
+    private final ClientCertificates certificates;
     private final Accounts accounts;
     private final AuditLog audit;
     private final Gate gate;
@@ -63,6 +65,7 @@ public final class NodeSecurity implements AutoCloseable {
      *
      * @param host host that this node advertises to clients
      * @param metadata returns this node's current metadata, once it serves calls
+     * @param clusterId returns the id of the cluster, once this node has joined it
      * @throws IOException if a file cannot be used; the message is for the operator
      */
     public NodeSecurity(
@@ -70,6 +73,7 @@ public final class NodeSecurity implements AutoCloseable {
             TrustedProxies proxies,
             String host,
             Supplier<MetadataImage> metadata,
+            Supplier<Optional<String>> clusterId,
             Clock clock,
             MeterRegistry registry,
             MemoryPlan memory)
@@ -78,7 +82,17 @@ public final class NodeSecurity implements AutoCloseable {
         this.host = host;
         this.clock = clock;
         tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
-        authenticator = new Authenticator(config, clock, memory);
+        certificates = new ClientCertificates(config, () -> tls.get().authorities(), clock);
+        Passwords passwords =
+                new Passwords(metadata, clusterId, clock, memory.securityCacheBytes());
+        authenticator =
+                new Authenticator(
+                        config,
+                        certificates,
+                        passwords,
+                        () -> metadata.get().access(),
+                        clock,
+                        memory);
         accounts = new Accounts(config, metadata, clock, registry, memory.securityCacheBytes());
         audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
@@ -90,7 +104,8 @@ public final class NodeSecurity implements AutoCloseable {
                         accounts,
                         new Connections(clock, registry, memory.securityCacheBytes(), proxies),
                         audit,
-                        expiring);
+                        expiring,
+                        passwords);
         Gauge.builder("taffrail.tls.client.certificates.expiring", expiring::count)
                 .description("Subjects of clients whose certificates expire soon")
                 .register(registry);
@@ -201,6 +216,21 @@ public final class NodeSecurity implements AutoCloseable {
         return tls.get().shown();
     }
 
+    /** Returns the principal that the certificate of one of Kafka's clients proves (U8). */
+    public String judgeKafkaClient(SSLSession session, SocketAddress address)
+            throws RefusedException {
+        try {
+            String principal = certificates.ofKafkaClient(session).principal();
+            expiring.onHandshake(session);
+            return principal;
+        } catch (RefusedException e) {
+            audit.refused(
+                    new AuditLog.Subject(Caller.ANONYMOUS, address, "Kafka handshake"),
+                    e.failure());
+            throw e;
+        }
+    }
+
     public ApiSecurity api() {
         return gate;
     }
@@ -240,7 +270,10 @@ public final class NodeSecurity implements AutoCloseable {
             Caller caller =
                     authenticator
                             .identify(
-                                    request.getSSLSession(),
+                                    new Authenticator.Peer(
+                                            request.getSSLSession(),
+                                            request.getRemoteAddress().getAddress(),
+                                            false),
                                     request.getRequestHeaders().getFirst("Authorization"))
                             .join();
             Permission needed = Permission.onCluster(Operation.DESCRIBE);

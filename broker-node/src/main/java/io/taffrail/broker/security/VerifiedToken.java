@@ -79,9 +79,12 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
                 "the token is bound to a key, but this node can check only x5t#S256 in the claim cnf");
     }
 
-    /** Returns the caller, if the token may be used on this connection. */
+    /**
+     * Returns the caller, if the token may be used with this session, which is null without TLS.
+     */
     Caller callerOn(SSLSession session) throws RefusedException {
-        if (certificateHash.isPresent() && !certificateHash.equals(hashOfPeer(session))) {
+        if (certificateHash.isPresent()
+                && (session == null || !certificateHash.equals(hashOfPeer(session)))) {
             throw Caller.unknown(
                     "the token is bound to a client certificate that this connection does not have");
         }

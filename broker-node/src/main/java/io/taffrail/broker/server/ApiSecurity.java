@@ -3,6 +3,7 @@ package io.taffrail.broker.server;
 
 import io.grpc.Attributes;
 import io.grpc.ServerInterceptor;
+import io.grpc.ServerServiceDefinition;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.net.SocketAddress;
@@ -19,6 +20,9 @@ public interface ApiSecurity extends ServerInterceptor {
      * @param forNode whether the caller says that it is a node
      */
     SslContext tls(boolean forNode);
+
+    /** Returns the service that checks credentials. Its calls must not pass this interceptor. */
+    ServerServiceDefinition signIn();
 
     /** Called before a connection is read. May add attributes for its calls. */
     void onConnection(Channel channel, Attributes.Builder attributes);

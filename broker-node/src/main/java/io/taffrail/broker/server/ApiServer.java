@@ -23,6 +23,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.taffrail.api.transport.SocketOptions;
+import io.taffrail.api.v1.SignInServiceGrpc;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.connection.ConnectionLifetimes;
 import io.taffrail.broker.connection.ConnectionLimit;
@@ -44,6 +45,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,6 +67,7 @@ public final class ApiServer implements AutoCloseable {
     private static final Duration HANDSHAKE = Duration.ofSeconds(10);
     private static final int MAX_HEADER_BYTES =
             16 << 10; // tokens with many claims exceed the usual 8 KiB
+    private static final int MAX_SIGN_IN_BYTES = 32 << 10;
     private static final int CHANNELZ_PAGE_SIZE = 100;
 
     /** Name under which health checks ask about the node as a whole. */
@@ -115,6 +118,8 @@ public final class ApiServer implements AutoCloseable {
                         () -> ThreadLocalRandom.current().nextLong());
         NettyServerBuilder builder = transport(listen, allocator);
         List<ServerServiceDefinition> api = services.api().stream().map(this::guarded).toList();
+        Optional<ServerServiceDefinition> signIn = security.map(this::signIn);
+        signIn.ifPresent(builder::addService);
         for (ServerServiceDefinition service : api) {
             builder.addService(service);
             healthNames.add(service.getServiceDescriptor().getName());
@@ -141,7 +146,7 @@ public final class ApiServer implements AutoCloseable {
         this.server = builder.build();
         this.local =
                 new LocalApi(
-                        api.stream()
+                        Stream.concat(api.stream(), signIn.stream())
                                 .map(
                                         service ->
                                                 ServerInterceptors.intercept(
@@ -192,9 +197,22 @@ public final class ApiServer implements AutoCloseable {
                 buffers);
     }
 
+    /** Leaves out the check of the cluster's id, which a stranger must not learn. */
+    private ServerServiceDefinition signIn(ApiSecurity gate) {
+        return MalformedRequests.refusedBefore(
+                ServerInterceptors.intercept(gate.signIn(), EndsWithConnection.whenStopping()),
+                MAX_SIGN_IN_BYTES,
+                buffers);
+    }
+
+    private int maxRequestBytes(String method) {
+        return method.startsWith(SignInServiceGrpc.SERVICE_NAME)
+                ? MAX_SIGN_IN_BYTES
+                : limits.maxRequestBytes();
+    }
+
     private ServerStreamTracer.Factory requestSizes() {
-        return RequestSize.limitedTo(
-                limits.maxRequestBytes(), plan.maxParsedRequestBytes(), pending);
+        return RequestSize.limitedTo(this::maxRequestBytes, plan.maxParsedRequestBytes(), pending);
     }
 
     private NettyServerBuilder transport(HostPort listen, ByteBufAllocator allocator) {

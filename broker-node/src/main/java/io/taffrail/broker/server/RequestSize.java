@@ -20,6 +20,7 @@ import io.taffrail.model.LogFailure;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.function.ToIntFunction;
 
 /**
  * Size of the message that a call receives at present. Refuses the call as soon as a message grows
@@ -68,11 +69,12 @@ final class RequestSize extends ServerStreamTracer {
 
     /** Returns the factory with which a server measures all its calls. */
     static ServerStreamTracer.Factory limitedTo(
-            int maxBytes, long maxParsedBytes, PendingCalls pending) {
+            ToIntFunction<String> maxBytesOfMethod, long maxParsedBytes, PendingCalls pending) {
         return new ServerStreamTracer.Factory() {
             @Override
             public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-                return new RequestSize(maxBytes, maxParsedBytes, pending, headers);
+                return new RequestSize(
+                        maxBytesOfMethod.applyAsInt(method), maxParsedBytes, pending, headers);
             }
         };
     }

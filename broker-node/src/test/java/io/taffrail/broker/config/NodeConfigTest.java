@@ -22,6 +22,8 @@ import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.ReplicaLimits;
+import io.taffrail.model.config.KafkaListener;
+import io.taffrail.model.config.KafkaListener.Protocol;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.tier.store.S3Options;
@@ -36,6 +38,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -60,6 +63,7 @@ final class NodeConfigTest {
                     "traces.ratio=0.25",
                     "kafka.listen=0.0.0.0:5",
                     "kafka.advertised=kafka.example.com:6",
+                    "kafka.listeners=mesh 127.0.0.1:7 security=SASL_PLAINTEXT advertise=m:8",
                     "kafka.auto.create.topics=true",
                     "api.max.address.connections=5",
                     "api.trusted.proxies=10.0.3.0/24",
@@ -234,8 +238,25 @@ final class NodeConfigTest {
                                         new HostPort("localhost", 4),
                                         Optional.of(
                                                 new KafkaConfig(
-                                                        new HostPort("0.0.0.0", 5),
-                                                        new HostPort("kafka.example.com", 6),
+                                                        List.of(
+                                                                new KafkaListener(
+                                                                        "",
+                                                                        new HostPort("0.0.0.0", 5),
+                                                                        new HostPort(
+                                                                                "kafka.example.com",
+                                                                                6),
+                                                                        Set.of(
+                                                                                Protocol.PLAINTEXT,
+                                                                                Protocol.SSL,
+                                                                                Protocol.SASL_SSL)),
+                                                                new KafkaListener(
+                                                                        "mesh",
+                                                                        new HostPort(
+                                                                                "127.0.0.1", 7),
+                                                                        new HostPort("m", 8),
+                                                                        Set.of(
+                                                                                Protocol
+                                                                                        .SASL_PLAINTEXT))),
                                                         true))),
                                 List.of(
                                         new ControllerAddress(1, "a", 11, 12),
@@ -827,7 +848,7 @@ final class NodeConfigTest {
                                         "insecure.listen=true")
                                 .listen()
                                 .kafka()
-                                .map(KafkaConfig::advertised))
+                                .map(kafka -> kafka.listeners().get(0).advertised()))
                 .contains(new HostPort("a", 9092));
     }
 }

@@ -23,9 +23,12 @@ import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.testing.LoopbackHttp;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.testsupport.SimulatedClock;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -107,6 +110,9 @@ class AuthenticatorTest {
                         Optional.of(tokens),
                         false,
                         Optional.empty()),
+                null,
+                new Passwords(() -> MetadataImage.EMPTY, Optional::empty, clock, 1 << 20),
+                () -> AccessPolicy.EMPTY,
                 clock,
                 MemoryPlan.ofThisProcess());
     }
@@ -154,7 +160,9 @@ class AuthenticatorTest {
                                 new Class<?>[] {SSLSession.class},
                                 (proxy, method, arguments) -> chain);
         return authenticator
-                .identify(session, "Bearer " + token)
+                .identify(
+                        new Authenticator.Peer(session, InetAddress.getLoopbackAddress(), false),
+                        "Bearer " + token)
                 .thenApply(Caller::principal)
                 .exceptionally(
                         thrown -> {

@@ -14,12 +14,10 @@ public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
                 KafkaGateway.start(
                         new NodeSettings(
                                 site.brokerId(),
-                                site.api(),
                                 site.localApi(),
-                                site.listen(),
-                                site.advertised(),
+                                site.listeners(),
                                 site.createsTopics(),
-                                site.certificate(),
+                                site.tls(),
                                 site.heapBytes(),
                                 site.hasJoined()),
                         site.registry()));

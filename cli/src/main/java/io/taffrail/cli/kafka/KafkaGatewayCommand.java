@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         name = "kafka-gateway",
         description = {
             "Serve Kafka's protocol, so that its clients and connectors work with the cluster, until Ctrl-C.",
-            "Without --kafka-cert, clients have this command's permissions. With it, each client needs TLS and a token."
+            "Without --kafka-cert, clients have this command's permissions. With it, each client needs TLS, and a password or a token."
         })
 public final class KafkaGatewayCommand implements Callable<Integer> {
     /** Port for Kafka's clients unless an option names another. */

@@ -43,6 +43,7 @@ import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
@@ -336,6 +337,11 @@ public interface Admin {
 
     /** Returns all access rules and quotas. */
     default CompletableFuture<AccessPolicy> describeAccess() {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Returns the users with passwords, ordered by name. */
+    default CompletableFuture<List<UserDescription>> listUsers() {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 

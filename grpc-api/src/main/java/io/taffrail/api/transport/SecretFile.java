@@ -37,9 +37,9 @@ public final class SecretFile {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z ]+)-----([^-]*)-----END \\1-----");
 
-    /** Start of a JSON Web Token or of a PEM block. */
+    /** Start of a JSON Web Token or of a PEM block, or the end of a generated password. */
     private static final Pattern SECRET =
-            Pattern.compile("eyJ[\\w-]{10,}\\.[\\w-]*\\.|-----BEGIN ");
+            Pattern.compile("eyJ[\\w-]{10,}\\.[\\w-]*\\.|-----BEGIN |:[0-9a-f]{32}$");
 
     private static final int SEQUENCE = 0x30;
     private static final int OCTET_STRING = 0x04;
@@ -78,7 +78,7 @@ public final class SecretFile {
     }
 
     /** Returns all certificates of a file, at least one. */
-    static List<X509Certificate> certificates(Pem file) throws IOException {
+    public static List<X509Certificate> certificates(Pem file) throws IOException {
         List<X509Certificate> certificates = new ArrayList<>();
         try {
             CertificateFactory factory = CertificateFactory.getInstance("X.509");

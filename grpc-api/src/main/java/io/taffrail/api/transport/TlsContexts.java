@@ -88,6 +88,16 @@ public final class TlsContexts {
         return SslContextBuilder.forServer(own.key(), own.chain()).protocols(PROTOCOLS).build();
     }
 
+    /** Returns the context of such a server that asks for a client certificate, but needs none. */
+    public static SslContext serverOfOtherProtocols(TlsIdentity own, TrustManager clients)
+            throws SSLException {
+        return SslContextBuilder.forServer(own.key(), own.chain())
+                .protocols(PROTOCOLS)
+                .trustManager(clients)
+                .clientAuth(ClientAuth.OPTIONAL)
+                .build();
+    }
+
     /** Returns the context of a gRPC client. */
     public static SslContext client(Optional<TlsIdentity> own, TrustManager servers)
             throws SSLException {

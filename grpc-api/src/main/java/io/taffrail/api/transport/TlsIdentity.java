@@ -179,7 +179,7 @@ public final class TlsIdentity {
         return chain.toArray(X509Certificate[]::new);
     }
 
-    PrivateKey key() {
+    public PrivateKey key() {
         return key;
     }
 }

@@ -11,8 +11,9 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.taffrail.api.Parts;
-import io.taffrail.api.v1.AdminServiceGrpc;
-import io.taffrail.api.v1.DescribeCallerRequest;
+import io.taffrail.api.v1.SignInRequest;
+import io.taffrail.api.v1.SignInResponse;
+import io.taffrail.api.v1.SignInServiceGrpc;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -34,7 +35,10 @@ public final class Caller {
     private static final int RETRY_MS = 200;
     private static final Duration RETRIES = Duration.ofSeconds(8);
 
-    private final Brokers brokers;
+    private static final Metadata.Key<String> FORWARDED_FOR =
+            Metadata.Key.of("x-forwarded-for", Metadata.ASCII_STRING_MARSHALLER);
+
+    private final Optional<Brokers> brokers;
     private final Channel records;
     private final Supplier<Optional<String>> authorization;
     private final String principal;
@@ -43,10 +47,11 @@ public final class Caller {
     /**
      * Creates a caller without a principal of its own.
      *
+     * @param brokers empty in a node, where {@code records} has all calls
      * @param records channel for streams of records, which belongs to {@code thread}
      */
     public Caller(
-            Brokers brokers,
+            Optional<Brokers> brokers,
             Channel records,
             Supplier<Optional<String>> authorization,
             Executor thread) {
@@ -54,7 +59,7 @@ public final class Caller {
     }
 
     private Caller(
-            Brokers brokers,
+            Optional<Brokers> brokers,
             Channel records,
             Supplier<Optional<String>> authorization,
             String principal,
@@ -66,17 +71,46 @@ public final class Caller {
         this.thread = thread;
     }
 
-    /** Returns the caller that presents a token, once a broker has accepted it. */
-    public CompletableFuture<Caller> authenticate(String bearer) {
-        Supplier<Optional<String>> fixed = () -> Optional.of("Bearer " + bearer);
-        return new Caller(brokers, records, fixed, thread)
-                .call(
-                        AdminServiceGrpc.getDescribeCallerMethod(),
-                        DescribeCallerRequest.getDefaultInstance())
-                .thenApply(
-                        described ->
-                                new Caller(
-                                        brokers, records, fixed, described.getPrincipal(), thread));
+    /** Returns the caller that presents a token, for which a broker has named this principal. */
+    public Caller withToken(String bearer, String confirmed) {
+        Optional<String> header = Optional.of("Bearer " + bearer);
+        return new Caller(brokers, records, () -> header, confirmed, thread);
+    }
+
+    /** Returns the caller whose certificate the node sees with each call, and has judged (U8). */
+    public Caller withCertificate(String confirmed) {
+        return new Caller(brokers, records, Optional::empty, confirmed, thread);
+    }
+
+    /**
+     * Starts the check of a client's credential, on the thread of its connection. A broker believes
+     * the client's address if this gateway is in its api.trusted.proxies (U5).
+     */
+    public SignIn signIn(String clientAddress) {
+        Metadata headers = new Metadata();
+        headers.put(FORWARDED_FOR, clientAddress.split("%", 2)[0]);
+        return signIn(headers);
+    }
+
+    /**
+     * Asks whether a user's key still counts. No client's address is named, because its limits
+     * could hold the answer back.
+     */
+    public CompletableFuture<SignInResponse> checkKey(String key) {
+        return signIn(new Metadata()).send(SignInRequest.newBuilder().setToken(key).build());
+    }
+
+    private SignIn signIn(Metadata headers) {
+        Optional<Brokers.Broker> broker = brokers.map(Brokers::current);
+        Channel channel = broker.<Channel>map(Brokers.Broker::calls).orElse(records);
+        SignIn signIn =
+                new SignIn(
+                        channel.newCall(
+                                SignInServiceGrpc.getSignInMethod(),
+                                options().withDeadlineAfter(PATIENCE)));
+        signIn.start(
+                headers, () -> broker.ifPresent(silent -> brokers.orElseThrow().avoid(silent)));
+        return signIn;
     }
 
     /** Returns the name that a broker has confirmed, or an empty text. */
@@ -130,8 +164,13 @@ public final class Caller {
      */
     public <Q, R> CompletableFuture<R> call(
             MethodDescriptor<Q, R> method, Q request, Duration timeout) {
-        Brokers.Broker broker = brokers.current();
-        return call(broker.calls(), method, request, timeout, () -> brokers.avoid(broker));
+        if (brokers
+                .isEmpty()) { // the node answers on the client's thread, which may not be this one
+            return callBesideRecords(method, request, timeout)
+                    .whenCompleteAsync((answer, thrown) -> {}, thread);
+        }
+        Brokers.Broker broker = brokers.get().current();
+        return call(broker.calls(), method, request, timeout, () -> brokers.get().avoid(broker));
     }
 
     /** Makes a frequent call on the connection of the records, which saves a change of thread. */

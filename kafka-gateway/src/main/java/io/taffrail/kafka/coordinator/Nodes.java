@@ -6,25 +6,42 @@ import io.taffrail.api.v1.BrokerAddress;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.model.HostPort;
 import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** Brokers that have registered an address for Kafka's clients. */
-public record Nodes(Topology.Node self) implements Peers {
+/**
+ * Brokers that have registered an address for one listener.
+ *
+ * @param listener its name; empty for kafka.listen
+ */
+public record Nodes(Topology.Node self, String listener) implements Peers {
     @Override
     public Topology topology(WatchTopicsResponse cluster) {
         List<Topology.Node> alive =
                 cluster.getBrokersList().stream()
-                        .filter(broker -> !broker.getKafkaAddress().isEmpty())
-                        .map(Nodes::node)
+                        .filter(broker -> !addressOf(broker).isEmpty())
+                        .map(this::node)
                         .toList();
         List<Topology.Node> shown = alive.isEmpty() ? List.of(self) : alive;
         return new Topology(shown, shown, self);
     }
 
-    private static Topology.Node node(BrokerAddress broker) {
+    private String addressOf(BrokerAddress broker) {
+        return listener.isEmpty()
+                ? broker.getKafkaAddress()
+                : broker.getKafkaListenersOrDefault(listener, "");
+    }
+
+    private Topology.Node node(BrokerAddress broker) {
         return new Topology.Node(
                 broker.getBrokerId(),
-                HostPort.parse(broker.getKafkaAddress()),
-                Strings.emptyToNull(broker.getRack()));
+                HostPort.parse(addressOf(broker)),
+                Strings.emptyToNull(broker.getRack()),
+                Stream.concat(
+                                Stream.of(broker.getKafkaAddress()),
+                                broker.getKafkaListenersMap().values().stream())
+                        .filter(address -> !address.isEmpty())
+                        .collect(Collectors.toSet()));
     }
 
     @Override

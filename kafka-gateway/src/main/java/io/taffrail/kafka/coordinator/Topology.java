@@ -5,6 +5,7 @@ import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.model.HostPort;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
@@ -15,8 +16,22 @@ import java.util.stream.IntStream;
  * @param alive at least one of them
  */
 public record Topology(List<Node> all, List<Node> alive, Node self) {
-    /** Gateway or node. Its rack is null if it has none. */
-    public record Node(int id, HostPort address, String rack) {}
+    /**
+     * Gateway or node.
+     *
+     * @param address address for the clients of this listener
+     * @param rack null if it has none
+     * @param allAddresses those of all its listeners, of which one names it in its leases
+     */
+    public record Node(int id, HostPort address, String rack, Set<String> allAddresses) {
+        public Node(int id, HostPort address, String rack) {
+            this(id, address, rack, Set.of(address.toString()));
+        }
+
+        public boolean holds(GroupSummary group) {
+            return allAddresses.contains(group.getLeaseHolder());
+        }
+    }
 
     public Optional<Node> withId(int id) {
         return alive.stream().filter(node -> node.id == id).findFirst();
@@ -44,7 +59,7 @@ public record Topology(List<Node> all, List<Node> alive, Node self) {
      */
     public Node coordinatorOf(GroupSummary group) {
         return alive.stream()
-                .filter(node -> node.address.toString().equals(group.getLeaseHolder()))
+                .filter(node -> node.holds(group))
                 .findFirst()
                 .orElseGet(() -> choose(group.getGroupId(), 0));
     }

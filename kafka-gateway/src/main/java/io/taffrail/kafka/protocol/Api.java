@@ -6,19 +6,27 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -202,6 +210,46 @@ record Api<Q extends ApiMessage>(
                             3,
                             DescribeAclsRequestData::new,
                             DescribeAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_ACLS,
+                            3,
+                            CreateAclsRequestData::new,
+                            CreateAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_ACLS,
+                            3,
+                            DeleteAclsRequestData::new,
+                            DeleteAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+                            0,
+                            DescribeUserScramCredentialsRequestData::new,
+                            DescribeUsersHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+                            0,
+                            AlterUserScramCredentialsRequestData::new,
+                            AlterUsersHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+                            1,
+                            DescribeClientQuotasRequestData::new,
+                            DescribeQuotasHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_CLIENT_QUOTAS,
+                            1,
+                            AlterClientQuotasRequestData::new,
+                            AlterQuotasHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+                            0,
+                            AlterPartitionReassignmentsRequestData::new,
+                            AlterReassignmentsHandler::answer),
+                    new Api<>(
+                            ApiKeys.ELECT_LEADERS,
+                            2,
+                            ElectLeadersRequestData::new,
+                            ElectLeadersHandler::answer),
                     new Api<>(
                             ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                             1,

@@ -28,6 +28,7 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
@@ -176,7 +177,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     }
 
     Peers peers() {
-        return session.services.peers();
+        return session.peers;
     }
 
     CompletableFuture<Topology> topology() {
@@ -204,6 +205,10 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         return isSilent;
     }
 
+    boolean isBareToken() {
+        return isBareToken;
+    }
+
     void closeAfterResponse() {
         isLast = true;
     }
@@ -211,6 +216,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     /** Ends the connection after the response. Logs why, because many clients do not show it. */
     void refuseSignIn(String why) {
         closeAfterResponse();
+        session.onFailedSignIn();
         if (LOG_LINES.tryAcquire()) {
             LOG.warn(
                     "the Kafka client at {} has failed to authenticate: {}",
@@ -266,8 +272,8 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     public Optional<ByteBuf> encode() {
         if (isSilent || isBareToken) {
             session.services.metrics().onResponse(key, version, response);
-            // An empty frame accepts a bare token. Only the end of the connection can refuse it.
-            return isSilent || isLast ? Optional.empty() : Optional.of(Unpooled.copyInt(0));
+            // Only the end of the connection can refuse a bare token.
+            return isSilent || isLast ? Optional.empty() : Optional.of(bareAnswer());
         }
         ResponseHeaderData header = new ResponseHeaderData().setCorrelationId(correlationId);
         short headerVersion = key.responseHeaderVersion(version);
@@ -285,6 +291,11 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         } finally {
             frame.release();
         }
+    }
+
+    private ByteBuf bareAnswer() {
+        byte[] content = ((SaslAuthenticateResponseData) response).authBytes();
+        return Unpooled.buffer().writeInt(content.length).writeBytes(content);
     }
 
     @Override

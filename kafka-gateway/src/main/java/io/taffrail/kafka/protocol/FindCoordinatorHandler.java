@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.coordinator.Topology;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.PlainText;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.FindCoordinatorResponseData.Coordinator;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** FindCoordinator: the gateway that has a group's lease, or else the one that should take it. */
 final class FindCoordinatorHandler {
+    private static final Logger LOG = LoggerFactory.getLogger(FindCoordinatorHandler.class);
+    private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);
     private static final byte GROUP = 0;
     private static final short FIRST_VERSION_WITH_LISTS = 4;
 
@@ -57,7 +64,7 @@ final class FindCoordinatorHandler {
                 .thenCompose(
                         group ->
                                 call.topology()
-                                        .thenApply(topology -> topology.coordinatorOf(group)))
+                                        .thenApply(topology -> coordinatorOf(group, topology)))
                 .handle(
                         (node, thrown) -> {
                             if (thrown != null) {
@@ -74,5 +81,19 @@ final class FindCoordinatorHandler {
                                     .setHost(node.address().host())
                                     .setPort(node.address().port());
                         });
+    }
+
+    private static Topology.Node coordinatorOf(GroupSummary group, Topology topology) {
+        Topology.Node chosen = topology.coordinatorOf(group);
+        if (!group.getLeaseHolder().isEmpty()
+                && !group.getLeaseHandedOver()
+                && !chosen.holds(group)
+                && LOG_LINES.tryAcquire()) {
+            LOG.info(
+                    "a member of group {} waits for its coordinator {}, which it cannot use. Unless that has just stopped, give all brokers the same listeners, and let no group use both gateways and nodes",
+                    PlainText.line(group.getGroupId()),
+                    PlainText.line(group.getLeaseHolder()));
+        }
+        return chosen;
     }
 }

@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import com.google.common.base.Splitter;
 import io.taffrail.api.v1.TopicDescription;
+import io.taffrail.kafka.cluster.Access;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.config.TopicSetting;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
@@ -16,12 +20,18 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** IncrementalAlterConfigs: changes single settings of topics. */
+/** IncrementalAlterConfigs: changes single settings of topics, and removes throttles of brokers. */
 final class IncrementalAlterConfigsHandler {
     private static final byte SET = 0;
     private static final byte DELETE = 1;
     private static final byte APPEND = 2;
     private static final byte SUBTRACT = 3;
+
+    private static final Set<String> THROTTLES =
+            Set.of(
+                    "leader.replication.throttled.rate",
+                    "follower.replication.throttled.rate",
+                    "replica.alter.log.dirs.io.max.bytes.per.second");
 
     private IncrementalAlterConfigsHandler() {}
 
@@ -39,6 +49,15 @@ final class IncrementalAlterConfigsHandler {
                 new AlterConfigsResourceResponse()
                         .setResourceType(resource.resourceType())
                         .setResourceName(resource.resourceName());
+        if (resource.resourceType() == ConfigResource.Type.BROKER.id()
+                && resource.configs().stream()
+                        .allMatch(config -> THROTTLES.contains(config.name()))) {
+            return throttle(call, resource)
+                    .thenApply(
+                            outcome ->
+                                    result.setErrorCode(outcome.code())
+                                            .setErrorMessage(outcome.message()));
+        }
         return ConfigChange.alter(
                         call,
                         resource.resourceType(),
@@ -53,6 +72,18 @@ final class IncrementalAlterConfigsHandler {
                                                         .code())
                                         .setErrorMessage(
                                                 failure.map(LogFailure::message).orElse(null)));
+    }
+
+    /**
+     * Lets the tool for reassignments remove throttles, which it does even if it has set none (A1).
+     */
+    private static CompletableFuture<Outcome> throttle(Call call, AlterConfigsResource broker) {
+        return broker.configs().stream().allMatch(config -> config.configOperation() == DELETE)
+                ? Outcome.of(Access.requireAdministrator(call.caller()))
+                : completedFuture(
+                        new Outcome(
+                                Errors.INVALID_CONFIG,
+                                "a broker has no throttle of its own: start the moves without one, and limit them with 'taffrail cluster reassign --throttle'"));
     }
 
     private static void edit(

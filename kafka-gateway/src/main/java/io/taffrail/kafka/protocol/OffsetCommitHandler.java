@@ -127,7 +127,7 @@ final class OffsetCommitHandler {
      * (KIP-368). A client without a valid token then fails with the broker's reason.
      */
     private static Errors refuseToken(Call call) {
-        if (call.session.services.requiresSasl()) { // otherwise the token is the gateway's own
+        if (!call.session.isAnonymous()) { // otherwise the token is the gateway's own
             call.closeAfterResponse();
         }
         return Errors.COORDINATOR_LOAD_IN_PROGRESS;

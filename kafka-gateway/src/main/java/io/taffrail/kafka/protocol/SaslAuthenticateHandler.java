@@ -1,9 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import io.taffrail.kafka.cluster.Caller;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DescribeCallerRequest;
+import io.taffrail.api.v1.SignInRequest;
+import io.taffrail.api.v1.SignInResponse;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.SignIn;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -12,8 +22,8 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * SaslAuthenticate: a broker checks the token, and gets it with all later calls. Clients send a new
- * one before it expires (KIP-368).
+ * SaslAuthenticate: a broker checks the credential, and gets a token with all later calls: the
+ * user's key, or the client's own token. Clients send a new one before it expires (KIP-368).
  */
 final class SaslAuthenticateHandler {
     /** Lifetime of a token that a broker accepts although it has expired by this clock. */
@@ -30,45 +40,105 @@ final class SaslAuthenticateHandler {
     static CompletableFuture<SaslAuthenticateResponseData> answer(
             SaslAuthenticateRequestData request, Call call) {
         Optional<String> mechanism = call.session.mechanism;
+        Optional<SignIn> scram = call.session.scram;
         call.session.mechanism = Optional.empty();
+        call.session.scram = Optional.empty();
+        String message = new String(request.authBytes(), UTF_8);
+        if (scram.isPresent()) {
+            return relay(
+                    call, scram.get(), SignInRequest.newBuilder().setScramFinal(message).build());
+        }
         if (mechanism.isEmpty()) {
-            return CompletableFuture.completedFuture(
+            return completedFuture(
                     refuse(call, Errors.ILLEGAL_SASL_STATE, "SaslHandshake must come first"));
         }
-        Optional<String> token = SaslTokens.tokenIn(mechanism.get(), request.authBytes());
-        if (token.isEmpty()) {
-            return CompletableFuture.completedFuture(
-                    refuse(call, "expected a token; with PLAIN, it is the password"));
+        try {
+            SignInRequest credential = SaslTokens.credentialIn(mechanism.get(), message);
+            return relay(call, call.session.newSignIn(), credential);
+        } catch (RefusedException e) {
+            return completedFuture(refuse(call, e.failure().message()));
         }
-        return call.caller()
-                .authenticate(token.get())
-                .thenApply(caller -> accept(call, caller, SaslTokens.expiryMs(token.get())))
+    }
+
+    private static CompletableFuture<SaslAuthenticateResponseData> relay(
+            Call call, SignIn signIn, SignInRequest request) {
+        return signIn.send(request)
+                .exceptionallyCompose(
+                        thrown ->
+                                Failures.of(thrown).error() == LogError.NODE_TOO_OLD
+                                        ? withoutSignIn(call, request)
+                                        : failedFuture(thrown))
+                .thenApply(
+                        answer ->
+                                (request.hasScramStart()
+                                                ? challenge(call, signIn)
+                                                : accept(call, request, answer))
+                                        .setAuthBytes(answer.getScramMessage().getBytes(UTF_8)))
                 .exceptionallyCompose(
                         thrown -> {
                             LogFailure failure = Failures.of(thrown);
-                            // A refusal is final for the client, so a cluster that does not answer
-                            // only ends the connection.
+                            if (failure.error() == LogError.OVERLOADED) {
+                                call.session.onFailedSignIn();
+                            }
+                            // A refusal is final for the client, so a passing failure only ends the
+                            // connection.
                             return Failures.passes(failure)
-                                    ? CompletableFuture.failedFuture(thrown)
-                                    : CompletableFuture.completedFuture(
-                                            refuse(call, failure.message()));
+                                    ? failedFuture(thrown)
+                                    : completedFuture(refuse(call, failure.message()));
                         });
     }
 
+    /** Asks a broker of 1.0.0, or one without a certificate. */
+    private static CompletableFuture<SignInResponse> withoutSignIn(
+            Call call, SignInRequest request) {
+        if (!request.hasToken()) {
+            return failedFuture(
+                    new RefusedException(
+                            LogFailure.of(
+                                    LogError.BAD_CREDENTIALS,
+                                    "the broker has no users with passwords, because it is too old or has no TLS")));
+        }
+        return call.caller()
+                .withToken(request.getToken(), "")
+                .call(
+                        AdminServiceGrpc.getDescribeCallerMethod(),
+                        DescribeCallerRequest.getDefaultInstance())
+                .thenApply(
+                        own ->
+                                SignInResponse.newBuilder()
+                                        .setPrincipal(own.getPrincipal())
+                                        .build());
+    }
+
+    private static SaslAuthenticateResponseData challenge(Call call, SignIn signIn) {
+        if (call.isAbandoned()) {
+            signIn.cancel();
+        } else {
+            call.session.scram = Optional.of(signIn);
+            call.session.expectsBareToken = call.isBareToken();
+        }
+        return new SaslAuthenticateResponseData().setErrorMessage(null);
+    }
+
     private static SaslAuthenticateResponseData accept(
-            Call call, Caller caller, OptionalLong expiryMs) {
+            Call call, SignInRequest request, SignInResponse answer) {
         String before = call.caller().principal();
-        if (caller.principal().isEmpty()) {
+        if (answer.getPrincipal().isEmpty()) {
             return refuse(call, "the cluster does not check tokens");
         }
-        if (!before.isEmpty() && !before.equals(caller.principal())) {
+        if (!before.isEmpty() && !before.equals(answer.getPrincipal())) {
             return refuse(call, "a connection cannot change its principal");
         }
+        Optional<String> key = Optional.of(answer.getToken()).filter(text -> !text.isEmpty());
+        String token = key.orElse(request.getToken());
+        OptionalLong expiryMs = key.isPresent() ? OptionalLong.empty() : SaslTokens.expiryMs(token);
         long nowMs = System.currentTimeMillis();
         long lifetimeMs = expiryMs.isPresent() ? lifetimeMs(expiryMs.getAsLong() - nowMs) : 0;
         if (!call.isAbandoned()) {
             call.session.authenticate(
-                    caller, Math.max(expiryMs.orElse(Long.MAX_VALUE), nowMs + lifetimeMs));
+                    call.caller().withToken(token, answer.getPrincipal()),
+                    Math.max(expiryMs.orElse(Long.MAX_VALUE), nowMs + lifetimeMs),
+                    key);
         }
         return new SaslAuthenticateResponseData()
                 .setErrorMessage(null)

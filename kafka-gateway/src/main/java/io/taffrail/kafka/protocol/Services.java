@@ -2,11 +2,12 @@
 package io.taffrail.kafka.protocol;
 
 import io.netty.channel.Channel;
+import io.taffrail.api.transport.KafkaTls;
 import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.coordinator.Peers;
 import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.server.FailedSignIns;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -14,19 +15,22 @@ import java.util.function.Supplier;
 /**
  * Parts of a gateway that all its connections use.
  *
- * @param records returns the channel for the records of a client
+ * @param brokers empty in a node, where {@code channels} has all calls
+ * @param channels returns the channel for the records of a client
  * @param authorization header for the calls of clients that need not authenticate
+ * @param certificates judge of client certificates; empty in a separate gateway
  */
 public record Services(
-        Brokers brokers,
-        Function<Channel, io.grpc.Channel> records,
+        Optional<Brokers> brokers,
+        Function<Channel, io.grpc.Channel> channels,
         Supplier<Optional<String>> authorization,
+        Optional<KafkaTls.Judge> certificates,
+        SignedInUsers users,
+        FailedSignIns failedSignIns,
         Coordinator coordinator,
-        Peers peers,
         ProducerIds producerIds,
         SilentProducers silentProducers,
         UnreadableBatches unreadable,
         RequestMetrics metrics,
         Memory memory,
-        boolean requiresSasl,
         boolean createsTopics) {}

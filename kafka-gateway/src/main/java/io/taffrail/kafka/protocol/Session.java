@@ -4,12 +4,18 @@ package io.taffrail.kafka.protocol;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
+import io.netty.handler.ssl.SslHandler;
 import io.taffrail.kafka.cluster.Appends;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Reads;
+import io.taffrail.kafka.cluster.SignIn;
+import io.taffrail.kafka.coordinator.Peers;
 import io.taffrail.kafka.server.BadClientException;
 import io.taffrail.kafka.server.Conversation;
+import io.taffrail.kafka.server.Entrance;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.config.KafkaListener.Protocol;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
@@ -32,15 +38,30 @@ public final class Session implements Conversation {
     private static final long GRACE_MS = 30_000;
 
     final Services services;
+    final Entrance entrance;
+
+    /** Brokers as the clients of this listener see them. */
+    final Peers peers;
+
     private final Channel channel;
+    private final Optional<SslHandler> tls;
     private final long openedMs = System.currentTimeMillis();
     private Caller caller;
     private Appends appends;
     private Reads reads;
     private long identityEndMs;
+    private Optional<String> userKey = Optional.empty();
 
-    /** Mechanism of the authentication in progress. */
+    /** Whether its certificate may still become its identity. SASL counts first (U8). */
+    private boolean mayUseCertificate;
+
+    private String certificateRefusal = "";
+
+    /** Mechanism of the authentication in progress, until its first message. */
     Optional<String> mechanism = Optional.empty();
+
+    /** Exchange of SCRAM that waits for the client's last message. */
+    Optional<SignIn> scram = Optional.empty();
 
     /** Whether the next frame is a token without a header, as after SaslHandshake 0. */
     boolean expectsBareToken;
@@ -48,16 +69,46 @@ public final class Session implements Conversation {
     /** Name of the client's library, if it has sent one. */
     String software = "";
 
-    public Session(Services services, Channel channel) {
+    /** Creates the session of a channel that has its TLS handler, if it uses one. */
+    public Session(Services services, Entrance entrance, Peers peers, Channel channel) {
         this.services = services;
+        this.entrance = entrance;
+        this.peers = peers;
         this.channel = channel;
-        this.identityEndMs = services.requiresSasl() ? Long.MIN_VALUE : Long.MAX_VALUE;
+        this.tls = Optional.ofNullable(channel.pipeline().get(SslHandler.class));
+        this.identityEndMs = isAnonymous() ? Long.MAX_VALUE : Long.MIN_VALUE;
+        this.mayUseCertificate = tls.isPresent() && entrance.protocols().contains(Protocol.SSL);
         openStreams(
                 new Caller(
                         services.brokers(),
-                        services.records().apply(channel),
+                        services.channels().apply(channel),
                         services.authorization(),
                         channel.eventLoop()));
+    }
+
+    /** Returns whether the client needs no identity, and has that of the gateway, if any. */
+    boolean isAnonymous() {
+        return tls.isEmpty() && entrance.protocols().contains(Protocol.PLAINTEXT);
+    }
+
+    boolean takesSasl() {
+        return entrance.protocols()
+                .contains(tls.isPresent() ? Protocol.SASL_SSL : Protocol.SASL_PLAINTEXT);
+    }
+
+    void beginSasl(String chosen) {
+        mayUseCertificate = false;
+        mechanism = Optional.of(chosen);
+        cancelScram();
+    }
+
+    private void cancelScram() {
+        scram.ifPresent(SignIn::cancel);
+        scram = Optional.empty();
+    }
+
+    SignIn newSignIn() {
+        return caller.signIn(clientAddress().host());
     }
 
     private void openStreams(Caller identity) {
@@ -66,11 +117,47 @@ public final class Session implements Conversation {
         reads = new Reads(identity, services.memory(), new OutgoingRecords(services.memory()));
     }
 
-    /** Makes all later calls with a new token. */
-    void authenticate(Caller identity, long endMs) {
+    /**
+     * Makes all later calls with a new identity.
+     *
+     * @param key present for a user with a password
+     */
+    void authenticate(Caller identity, long endMs, Optional<String> key) {
         close();
         openStreams(identity);
         identityEndMs = endMs;
+        userKey = key;
+        key.ifPresent(own -> services.users().add(own, this));
+    }
+
+    /** Takes the client's certificate as its identity, once that is needed. */
+    private void tryCertificate() {
+        if (!mayUseCertificate) {
+            return;
+        }
+        mayUseCertificate = false;
+        try {
+            String principal =
+                    services.certificates()
+                            .orElseThrow()
+                            .principalOf(
+                                    tls.orElseThrow().engine().getSession(),
+                                    channel.remoteAddress());
+            authenticate(caller.withCertificate(principal), Long.MAX_VALUE, Optional.empty());
+        } catch (RefusedException e) {
+            certificateRefusal = ", but " + e.failure().message();
+            onFailedSignIn();
+        }
+    }
+
+    void onFailedSignIn() {
+        services.failedSignIns()
+                .onFailure(((InetSocketAddress) channel.remoteAddress()).getAddress());
+    }
+
+    /** Ends the connection, and logs why. From any thread. */
+    void end(String why) {
+        channel.pipeline().fireExceptionCaught(new BadClientException(why));
     }
 
     Caller caller() {
@@ -112,16 +199,28 @@ public final class Session implements Conversation {
 
     /** Ends the connection unless the client may send this request now. */
     void requireIdentity(ApiKeys key) {
+        if (!WITHOUT_IDENTITY.contains(key)) {
+            tryCertificate();
+        }
         if (!maySend(key)) {
             throw new BadClientException(
-                    neverAuthenticated()
-                            ? "the client has not authenticated: it needs security.protocol=SASL_SSL"
-                            : "the client's token has expired");
+                    neverAuthenticated() ? unauthenticated("") : "the client's token has expired");
         }
     }
 
+    private String unauthenticated(String time) {
+        return "the client has not authenticated"
+                + time
+                + ": it needs "
+                + entrance.setting()
+                + certificateRefusal;
+    }
+
     @Override
-    public int maxRequestBytes() {
+    public int maxRequestBytes(int wantedBytes) {
+        if (wantedBytes > UNAUTHENTICATED_BYTES) {
+            tryCertificate();
+        }
         return neverAuthenticated() ? UNAUTHENTICATED_BYTES : services.memory().maxRequestBytes();
     }
 
@@ -137,13 +236,20 @@ public final class Session implements Conversation {
     @Override
     public void tick() {
         if (neverAuthenticated() && System.currentTimeMillis() - openedMs > GRACE_MS) {
-            throw new BadClientException("the client has not authenticated within 30 s");
+            if (tls.filter(handler -> handler.handshakeFuture().isSuccess()).isPresent()) {
+                tryCertificate();
+            }
+            if (neverAuthenticated()) {
+                throw new BadClientException(unauthenticated(" within 30 s"));
+            }
         }
         reads.dropUnused();
     }
 
     @Override
     public void close() {
+        cancelScram();
+        userKey.ifPresent(key -> services.users().remove(key, this));
         appends.close();
         reads.close();
     }

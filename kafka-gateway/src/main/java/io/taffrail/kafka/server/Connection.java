@@ -65,6 +65,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final Channel channel;
     private final Conversation conversation;
     private final Memory memory;
+    private final String setting;
     private final Deque<ByteBuf> received = new ArrayDeque<>();
     private final ByteBuffer size = ByteBuffer.allocate(Integer.BYTES);
     private final Deque<Request> inProgress = new ArrayDeque<>();
@@ -76,7 +77,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private long lastRequestNanos = System.nanoTime();
     private Future<?> ticks; // null until the handler is added
 
-    Connection(Channel channel, Conversation conversation, Memory memory) {
+    /**
+     * @param setting what the clients of this port need, for messages
+     */
+    Connection(Channel channel, Conversation conversation, Memory memory, String setting) {
+        this.setting = setting;
         this.channel = channel;
         this.conversation = conversation;
         this.memory = memory;
@@ -244,12 +249,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
             return false;
         }
         int bytes = size.getInt(0);
-        if (bytes <= 0 || bytes > conversation.maxRequestBytes()) {
+        int maxBytes = conversation.maxRequestBytes(bytes);
+        if (bytes <= 0 || bytes > maxBytes) {
             throw new BadClientException(
                     size.get(0) == TlsContexts.HANDSHAKE
-                            ? "the client uses TLS, but this port does not: it needs security.protocol=PLAINTEXT"
+                            ? "the client uses TLS, but this port does not: it needs " + setting
                             : "a request has %d bytes, but at most %d are allowed. Lower max.request.size of the client, or raise the heap of this process"
-                                    .formatted(bytes, conversation.maxRequestBytes()));
+                                    .formatted(bytes, maxBytes));
         }
         // Twice, because its records are converted.
         long charge = bytes <= Memory.FREE_BYTES && inProgress.isEmpty() ? 0 : 2L * bytes;
@@ -364,9 +370,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     /** Replaces Netty's text for a plaintext client, which is a hex dump of the request. */
-    private static String mistake(Throwable cause) {
+    private String mistake(Throwable cause) {
         return cause.getCause() instanceof NotSslRecordException
-                ? "the client does not use TLS, but this port does: it needs security.protocol=SASL_SSL"
+                ? "the client does not use TLS, but this port does: it needs " + setting
                 : String.valueOf(cause.getMessage());
     }
 

@@ -41,8 +41,10 @@ public interface Conversation {
         boolean isLast();
     }
 
-    /** Returns the size of the largest request that is allowed now. */
-    int maxRequestBytes();
+    /**
+     * Returns the size of the largest request that is allowed now, when one of this size begins.
+     */
+    int maxRequestBytes(int wantedBytes);
 
     Exchange parse(ByteBuffer frame);
 

@@ -13,23 +13,24 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.handler.ssl.SslContext;
 import io.taffrail.kafka.memory.Memory;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
-import java.util.Optional;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Server socket, with its connections. Thread-safe. */
+/** Server sockets, with their connections. Thread-safe. */
 public final class Listener implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);
@@ -44,24 +45,31 @@ public final class Listener implements AutoCloseable {
 
     private final Set<Connection> served = ConcurrentHashMap.newKeySet();
     private final Memory memory;
-    private final Optional<SslContext> tls;
+    private final FailedSignIns failedSignIns;
     private final EventLoopGroup threads;
     private final ChannelGroup open;
     private final Semaphore connections;
-    private volatile Function<Channel, Conversation> conversations; // null until it accepts
+    private final List<Channel> sockets = new ArrayList<>(); // guarded by this
     private volatile BooleanSupplier isReady = () -> false;
-    private Channel socket; // null until it is bound
 
-    public Listener(Memory memory, Optional<SslContext> tls, EventLoopGroup threads) {
+    public Listener(Memory memory, FailedSignIns failedSignIns, EventLoopGroup threads) {
         this.memory = memory;
-        this.tls = tls;
+        this.failedSignIns = failedSignIns;
         this.threads = threads;
         this.open = new DefaultChannelGroup(threads.next(), /* stayClosed= */ true);
         this.connections = new Semaphore(memory.maxConnections());
     }
 
-    /** Takes an address, and returns its port. Clients wait until {@link #accept} is called. */
-    public synchronized int bind(InetSocketAddress address) throws IOException {
+    /**
+     * Takes an address, and returns its port. Clients wait until {@link #accept} is called.
+     *
+     * @param conversations returns the conversation of a channel, which has its TLS handler by then
+     */
+    public synchronized int bind(
+            InetSocketAddress address,
+            Entrance entrance,
+            Function<Channel, Conversation> conversations)
+            throws IOException {
         ChannelFuture bound =
                 new ServerBootstrap()
                         .group(threads)
@@ -80,7 +88,9 @@ public final class Listener implements AutoCloseable {
                                 new ChannelInitializer<>() {
                                     @Override
                                     protected void initChannel(Channel channel) {
-                                        admit(channel);
+                                        admit(
+                                                channel,
+                                                () -> choose(channel, entrance, conversations));
                                     }
                                 })
                         .bind(address)
@@ -95,7 +105,8 @@ public final class Listener implements AutoCloseable {
                                             ? "the host is unknown"
                                             : bound.cause().getMessage()));
         }
-        socket = bound.channel();
+        Channel socket = bound.channel();
+        sockets.add(socket);
         open.add(socket);
         return ((InetSocketAddress) socket.localAddress()).getPort();
     }
@@ -106,11 +117,9 @@ public final class Listener implements AutoCloseable {
      * @param ready returns whether requests may be read. An answer of "no leader" from a starting
      *     broker makes some idempotent producers drop a batch, and then fail for good
      */
-    public synchronized void accept(
-            Function<Channel, Conversation> factory, BooleanSupplier ready) {
+    public synchronized void accept(BooleanSupplier ready) {
         isReady = ready;
-        conversations = factory;
-        socket.config().setAutoRead(true);
+        sockets.forEach(socket -> socket.config().setAutoRead(true));
     }
 
     /** Returns the used part of the limit of connections. */
@@ -122,40 +131,82 @@ public final class Listener implements AutoCloseable {
         return memory.maxConnections() - connections.availablePermits();
     }
 
-    private void admit(Channel channel) {
+    private void admit(Channel channel, Runnable serve) {
         if (!connections.tryAcquire()) {
             var unused = channel.close();
             return;
         }
         open.add(channel);
         channel.config().setAutoRead(false);
-        serveOnceReady(channel, HOLD_MS);
+        long waitMs =
+                failedSignIns.takeTurnMs(
+                        ((InetSocketAddress) channel.remoteAddress()).getAddress());
+        if (waitMs == 0) {
+            serveOnceReady(channel, serve, HOLD_MS);
+            return;
+        }
+        if (LOG_LINES.tryAcquire()) {
+            LOG.warn(
+                    "new connections from {} wait, because many sign-ins from there have failed",
+                    channel.remoteAddress());
+        }
+        Runnable next =
+                waitMs < FailedSignIns.LONGEST_WAIT_MS
+                        ? () -> serveOnceReady(channel, serve, HOLD_MS)
+                        : () -> dismiss(channel);
+        var unused = channel.eventLoop().schedule(next, waitMs, TimeUnit.MILLISECONDS);
     }
 
-    private void serveOnceReady(Channel channel, int patienceMs) {
+    private void dismiss(Channel channel) {
+        var unused = channel.close();
+        connections.release();
+    }
+
+    private void serveOnceReady(Channel channel, Runnable serve, int patienceMs) {
         if (!channel.isOpen() || patienceMs <= 0) {
             if (channel.isOpen() && LOG_LINES.tryAcquire()) {
                 LOG.warn(
                         "closed the connection of the Kafka client at {}, because this broker has not joined the cluster yet. Its /readyz says what it waits for",
                         channel.remoteAddress());
             }
-            var unused = channel.close();
-            connections.release();
+            dismiss(channel);
         } else if (isReady.getAsBoolean()) {
-            serve(channel);
+            serve.run();
+            channel.config().setAutoRead(true);
         } else {
             var unused =
                     channel.eventLoop()
                             .schedule(
-                                    () -> serveOnceReady(channel, patienceMs - LOOK_MS),
+                                    () -> serveOnceReady(channel, serve, patienceMs - LOOK_MS),
                                     LOOK_MS,
                                     TimeUnit.MILLISECONDS);
         }
     }
 
-    private void serve(Channel channel) {
-        tls.ifPresent(context -> channel.pipeline().addLast(context.newHandler(channel.alloc())));
-        Connection connection = new Connection(channel, conversations.apply(channel), memory);
+    private void choose(
+            Channel channel, Entrance entrance, Function<Channel, Conversation> conversations) {
+        Consumer<Boolean> serve =
+                hasTls -> {
+                    if (hasTls) {
+                        channel.pipeline()
+                                .addLast(entrance.tls().orElseThrow().newHandler(channel.alloc()));
+                    }
+                    serve(
+                            channel,
+                            new Connection(
+                                    channel,
+                                    conversations.apply(channel),
+                                    memory,
+                                    entrance.setting()));
+                };
+        if (entrance.isMixed()) {
+            channel.pipeline().addLast(new FirstByte(serve, connections::release));
+        } else {
+            serve.accept(entrance.tls().isPresent());
+        }
+    }
+
+    private void serve(Channel channel, Connection connection) {
         served.add(connection);
         var unused =
                 connection
@@ -166,14 +217,13 @@ public final class Listener implements AutoCloseable {
                                     connections.release();
                                 });
         channel.pipeline().addLast(connection);
-        channel.config().setAutoRead(true);
     }
 
     public synchronized void stopAccepting() {
-        socket.close().awaitUninterruptibly();
+        sockets.forEach(socket -> socket.close().awaitUninterruptibly());
     }
 
-    /** Closes the socket, and all connections after their writes. Blocks. */
+    /** Closes the sockets, and all connections after their writes. Blocks. */
     @Override
     public void close() {
         stopAccepting();

@@ -15,7 +15,7 @@ class HostedGroupTest {
     @Test
     void aPrincipalWithoutMembersDoesNotRenewTheLease() {
         HostedGroup group = new HostedGroup("billing");
-        Caller staying = new Caller(null, null, Optional::empty, Runnable::run);
+        Caller staying = new Caller(Optional.empty(), null, Optional::empty, Runnable::run);
         group.admitted.put("token:gone", staying.on(Runnable::run));
         group.admitted.put(staying.principal(), staying);
         Terms terms =

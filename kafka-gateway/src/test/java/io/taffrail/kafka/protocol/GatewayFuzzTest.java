@@ -12,10 +12,14 @@ import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.server.BadClientException;
+import io.taffrail.kafka.server.Entrance;
+import io.taffrail.kafka.server.FailedSignIns;
 import io.taffrail.kafka.server.FrameFuzzer;
+import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.config.KafkaListener.Protocol;
 import io.taffrail.testseed.BuildSlice;
 import io.taffrail.testseed.Mutations;
 import java.lang.management.ManagementFactory;
@@ -26,6 +30,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.stream.LongStream;
@@ -135,7 +140,7 @@ class GatewayFuzzTest {
         assertThatThrownBy(early::start).hasMessageContaining("has not authenticated");
         assertThat(frame.remaining()).isPositive();
 
-        secured.authenticate(secured.caller(), Long.MAX_VALUE);
+        secured.authenticate(secured.caller(), Long.MAX_VALUE, Optional.empty());
         assertThat(early.start()).isCompleted();
         assertThat(frame.remaining()).isZero();
     }
@@ -144,18 +149,23 @@ class GatewayFuzzTest {
     private Session newSession(boolean requiresSasl) {
         return new Session(
                 new Services(
-                        null,
+                        Optional.empty(),
                         client -> null,
                         Optional::empty,
-                        null,
+                        Optional.empty(),
+                        new SignedInUsers(),
+                        new FailedSignIns(Clock.SYSTEM),
                         null,
                         null,
                         null,
                         null,
                         new RequestMetrics(new SimpleMeterRegistry()),
                         memory,
-                        requiresSasl,
                         false),
+                new Entrance(
+                        Set.of(requiresSasl ? Protocol.SASL_PLAINTEXT : Protocol.PLAINTEXT),
+                        Optional.empty()),
+                null,
                 new EmbeddedChannel());
     }
 

@@ -20,15 +20,18 @@ import io.taffrail.kafka.cluster.Brokers;
 import io.taffrail.kafka.coordinator.Coordinator;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.server.Conversation;
+import io.taffrail.kafka.server.Entrance;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.config.KafkaListener.Protocol;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
@@ -105,20 +108,25 @@ class OffsetCommitHandlerTest {
     private Session session(boolean requiresSasl) {
         Services services =
                 new Services(
-                        brokers,
+                        Optional.of(brokers),
                         client -> brokers.recordsOn(client.eventLoop()),
                         Optional::empty,
-                        new Coordinator("gateway", 1 << 20, group -> List.of(), threads.next()),
+                        Optional.empty(),
+                        new SignedInUsers(),
                         null,
+                        new Coordinator("gateway", 1 << 20, group -> List.of(), threads.next()),
                         null,
                         null,
                         null,
                         new RequestMetrics(new SimpleMeterRegistry()),
                         new Memory(256 << 20),
-                        requiresSasl,
                         false);
-        Session session = new Session(services, new EmbeddedChannel());
-        session.authenticate(session.caller(), Long.MAX_VALUE);
+        Entrance entrance =
+                new Entrance(
+                        Set.of(requiresSasl ? Protocol.SASL_PLAINTEXT : Protocol.PLAINTEXT),
+                        Optional.empty());
+        Session session = new Session(services, entrance, null, new EmbeddedChannel());
+        session.authenticate(session.caller(), Long.MAX_VALUE, Optional.empty());
         return session;
     }
 

@@ -29,7 +29,7 @@ public final class FrameFuzzer {
         ByteBuf sent = frames(random);
         Memory memory = new Memory(HEAP_BYTES);
         EmbeddedChannel channel = new EmbeddedChannel();
-        channel.pipeline().addLast(new Connection(channel, new Echo(), memory));
+        channel.pipeline().addLast(new Connection(channel, new Echo(), memory, ""));
         ByteBuf unsent = sent.duplicate();
         while (unsent.isReadable() && channel.isOpen()) {
             int most = Math.min(unsent.readableBytes(), random.nextBoolean() ? 5 : HEAP_BYTES);
@@ -78,7 +78,7 @@ public final class FrameFuzzer {
 
     private static final class Echo implements Conversation {
         @Override
-        public int maxRequestBytes() {
+        public int maxRequestBytes(int wantedBytes) {
             return MAX_REQUEST_BYTES;
         }
 

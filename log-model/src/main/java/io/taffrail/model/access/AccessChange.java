@@ -4,14 +4,33 @@ package io.taffrail.model.access;
 import java.util.List;
 
 /**
- * Change of the {@link AccessPolicy}. Rules are removed before others are added. Repeating it has
- * no effect.
+ * Change of the {@link AccessPolicy}. Rules and ACLs are removed before others are added. Repeating
+ * it has no effect.
+ *
+ * @param removed rules, and with them the ACLs of Kafka that stand for one
  */
-public record AccessChange(List<AccessRule> added, List<AccessRule> removed, List<Quota> quotas) {
+public record AccessChange(
+        List<AccessRule> added,
+        List<AccessRule> removed,
+        List<Quota> quotas,
+        List<UserChange> users,
+        List<KafkaAcl> addedAcls,
+        List<KafkaAcl> removedAcls) {
     public AccessChange {
         added = List.copyOf(added);
         removed = List.copyOf(removed);
         quotas = List.copyOf(quotas);
+        users = List.copyOf(users);
+        addedAcls = List.copyOf(addedAcls);
+        removedAcls = List.copyOf(removedAcls);
+        if (users.stream().map(UserChange::name).distinct().count() < users.size()) {
+            throw new IllegalArgumentException("a user is changed twice");
+        }
+    }
+
+    /** Creates a change of rules and quotas alone. */
+    public AccessChange(List<AccessRule> added, List<AccessRule> removed, List<Quota> quotas) {
+        this(added, removed, quotas, List.of(), List.of(), List.of());
     }
 
     public static AccessChange add(AccessRule... rules) {
@@ -24,5 +43,36 @@ public record AccessChange(List<AccessRule> added, List<AccessRule> removed, Lis
 
     public static AccessChange set(Quota quota) {
         return new AccessChange(List.of(), List.of(), List.of(quota));
+    }
+
+    public static AccessChange of(UserChange user) {
+        return add().withUsers(List.of(user));
+    }
+
+    public static AccessChange ofAcls(List<KafkaAcl> added, List<KafkaAcl> removed) {
+        return add().withAcls(added, removed);
+    }
+
+    public AccessChange withUsers(List<UserChange> changes) {
+        return new AccessChange(added, removed, quotas, changes, addedAcls, removedAcls);
+    }
+
+    public AccessChange withAcls(List<KafkaAcl> toAdd, List<KafkaAcl> toRemove) {
+        return new AccessChange(added, removed, quotas, users, toAdd, toRemove);
+    }
+
+    /** Returns the number of its items. */
+    public int size() {
+        return added.size()
+                + removed.size()
+                + quotas.size()
+                + users.size()
+                + addedAcls.size()
+                + removedAcls.size();
+    }
+
+    /** Returns whether it changes users or ACLs of Kafka, which need their own feature level. */
+    public boolean hasUsersOrAcls() {
+        return !users.isEmpty() || !addedAcls.isEmpty() || !removedAcls.isEmpty();
     }
 }

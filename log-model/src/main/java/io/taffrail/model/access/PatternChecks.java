@@ -19,6 +19,10 @@ public final class PatternChecks {
             requirePrincipal(rule.principal());
             requireResource(rule);
         }
+        for (KafkaAcl acl : change.addedAcls()) {
+            requirePrincipal(acl.principal());
+            acl.rule().ifPresent(PatternChecks::requireResource);
+        }
         for (Quota quota : change.quotas()) {
             if (!quota.equals(Quota.none(quota.principal()))) {
                 requirePrincipal(quota.principal());

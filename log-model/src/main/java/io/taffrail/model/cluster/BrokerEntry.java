@@ -64,6 +64,13 @@ public record BrokerEntry(
         return address(Endpoint.Kind.KAFKA).filter(any -> active());
     }
 
+    /** Returns the addresses of kafka.listeners, while the broker is active. */
+    public List<Endpoint> kafkaListeners() {
+        return endpoints.stream()
+                .filter(each -> active() && each.kind() == Endpoint.Kind.KAFKA_LISTENER)
+                .toList();
+    }
+
     private Optional<HostPort> address(Endpoint.Kind kind) {
         return endpoints.stream()
                 .filter(endpoint -> endpoint.kind() == kind)

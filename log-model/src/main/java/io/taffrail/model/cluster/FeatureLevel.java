@@ -137,6 +137,12 @@ public final class FeatureLevel {
     /** Level at which brokers keep their calls for queues open for further requests. */
     public static final int CALLS_IN_TURN = 5;
 
+    /** Level with users that have passwords, and with the ACLs of Kafka's tools. */
+    public static final int USERS = 5;
+
+    /** Level at which brokers register further addresses for Kafka's clients, with names. */
+    public static final int KAFKA_LISTENERS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

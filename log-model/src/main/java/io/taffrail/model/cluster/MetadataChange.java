@@ -43,7 +43,7 @@ public sealed interface MetadataChange {
      */
     record MoveThrottleChanged(OptionalLong bytesPerSecond) implements MetadataChange {}
 
-    /** Change of rules and quotas. */
+    /** Change of rules, quotas and users. */
     record AccessChanged(AccessChange change) implements MetadataChange {}
 
     /** Change of the tiers. */

@@ -4,10 +4,7 @@ package io.taffrail.model.cluster;
 import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.model.TopicId;
-import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.access.AccessRule;
-import io.taffrail.model.access.Quota;
 import io.taffrail.model.tier.Tiers;
 import java.util.Collection;
 import java.util.Optional;
@@ -109,7 +106,7 @@ public final class MetadataImage {
         return applies ? moveThrottle() : OptionalLong.empty();
     }
 
-    /** Returns the rules and quotas. It is the same object until they change. */
+    /** Returns the rules, quotas and users. It is the same object until they change. */
     public AccessPolicy access() {
         return access;
     }
@@ -158,12 +155,7 @@ public final class MetadataImage {
     public void forEachChange(Consumer<MetadataChange> action) {
         action.accept(new MetadataChange.FeatureLevelChanged(featureLevel));
         action.accept(new MetadataChange.MoveThrottleChanged(moveThrottle));
-        for (AccessRule rule : access.rules()) {
-            action.accept(new MetadataChange.AccessChanged(AccessChange.add(rule)));
-        }
-        for (Quota quota : access.quotas()) {
-            action.accept(new MetadataChange.AccessChanged(AccessChange.set(quota)));
-        }
+        access.forEachPart(part -> action.accept(new MetadataChange.AccessChanged(part)));
         for (BrokerEntry broker : brokers.values()) {
             action.accept(new MetadataChange.BrokerChanged(broker));
         }

@@ -5,31 +5,46 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.UserChange;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 
-/** Decision on a change of rules and quotas. */
+/** Decision on a change of rules, quotas and users. */
 final class AccessDecision {
     private AccessDecision() {}
 
     static Decision decide(Draft draft, AccessChange change) {
-        if (!draft.supports(FeatureLevel.ACCESS)) {
+        int level = change.hasUsersOrAcls() ? FeatureLevel.USERS : FeatureLevel.ACCESS;
+        if (!draft.supports(level)) {
             return draft.refuse(
                     LogFailure.of(
                                     LogError.FEATURE_LEVEL_TOO_LOW,
-                                    "rules and quotas need a newer feature level: upgrade all nodes, then run 'taffrail cluster finalize'")
-                            .with("required", FeatureLevel.ACCESS));
+                                    (change.hasUsersOrAcls()
+                                                    ? "users and Kafka's ACLs"
+                                                    : "rules and quotas")
+                                            + " need a newer feature level: upgrade all nodes, then run 'taffrail cluster finalize'")
+                            .with("required", level));
         }
-        AccessPolicy after = draft.image().access().apply(change);
-        if (after.rules().size() + after.quotas().size() > AccessPolicy.MAX_SIZE) {
+        AccessPolicy before = draft.image().access();
+        AccessPolicy after = before.apply(change);
+        for (UserChange user : change.users()) {
+            if (user.mustBeNew()
+                    && before.user(user.name()).isPresent()
+                    && !before.user(user.name()).equals(after.user(user.name()))) {
+                return draft.refuse(
+                        LogFailure.invalidArgument(
+                                "users", "user " + user.name() + " exists already"));
+            }
+        }
+        if (after.size() > AccessPolicy.MAX_SIZE) {
             return draft.refuse(
                     LogFailure.of(
                                     LogError.TOO_MANY_RULES,
-                                    "a cluster holds at most %d rules and quotas: replace some by prefixes"
+                                    "a cluster holds at most %d rules and quotas, of which each user counts as one: replace some by prefixes"
                                             .formatted(AccessPolicy.MAX_SIZE))
                             .with("limit", AccessPolicy.MAX_SIZE));
         }
-        if (!after.equals(draft.image().access())) {
+        if (!after.equals(before)) {
             draft.add(new MetadataChange.AccessChanged(change));
         }
         return draft.accept(new Reply.Done());

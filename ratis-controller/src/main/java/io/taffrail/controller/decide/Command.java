@@ -459,7 +459,7 @@ public sealed interface Command {
         }
     }
 
-    /** Command that changes rules and quotas. */
+    /** Command that changes rules, quotas and users. */
     record AlterAccess(AccessChange change) implements Command {
         @Override
         public Decision decide(Draft draft) {

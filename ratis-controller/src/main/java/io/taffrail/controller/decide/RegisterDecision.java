@@ -210,8 +210,11 @@ final class RegisterDecision {
 
     /** Returns false for an endpoint that an older controller would leave out. */
     private boolean isSupported(Endpoint endpoint) {
-        return endpoint.kind() != Endpoint.Kind.KAFKA
-                || draft.supports(FeatureLevel.KAFKA_ENDPOINTS);
+        return switch (endpoint.kind()) {
+            case KAFKA -> draft.supports(FeatureLevel.KAFKA_ENDPOINTS);
+            case KAFKA_LISTENER -> draft.supports(FeatureLevel.KAFKA_LISTENERS);
+            case API, RAFT, HTTP -> true;
+        };
     }
 
     private BrokerEntry registered() {

@@ -3,6 +3,7 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.AlterAccessResponse;
 import io.taffrail.api.v1.CheckAccessRequest;
 import io.taffrail.api.v1.CheckAccessResponse;
 import io.taffrail.api.v1.DescribeAccessRequest;
@@ -11,6 +12,7 @@ import io.taffrail.api.v1.DescribeCallerRequest;
 import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.Caller;
+import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import io.taffrail.model.access.AccessChange;
@@ -22,7 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Admin calls for access rules and quotas. */
+/** Admin calls for access rules, quotas and users. */
 public final class AccessCalls {
     private final Connection connection;
 
@@ -35,21 +37,49 @@ public final class AccessCalls {
                         connection,
                         AdminServiceGrpc.getAlterAccessMethod(),
                         AccessTranslator.toProto(change),
-                        "cannot change rules or quotas")
+                        failureOf(change))
                 .thenApply(answer -> new Reply<>(answer, answer.getChanged()));
     }
 
-    /** Fails as {@link #alter} would, but changes nothing. */
-    public CompletableFuture<?> validate(AccessChange change) {
+    private static String failureOf(AccessChange change) {
+        return change.users().isEmpty() ? "cannot change rules or quotas" : "cannot change users";
+    }
+
+    /** Fails and answers as {@link #alter} would, but changes nothing. */
+    public CompletableFuture<Boolean> validate(AccessChange change) {
         return UnaryCall.read(
-                connection,
-                AdminServiceGrpc.getAlterAccessMethod(),
-                AccessTranslator.toProto(change).toBuilder().setValidateOnly(true).build(),
-                "cannot change rules or quotas");
+                        connection,
+                        AdminServiceGrpc.getAlterAccessMethod(),
+                        AccessTranslator.toProto(change).toBuilder().setValidateOnly(true).build(),
+                        failureOf(change))
+                .thenApply(AlterAccessResponse::getChanged);
     }
 
     CompletableFuture<AccessPolicy> describe() {
-        return ask().thenApply(AccessCalls::policy);
+        return ask().thenApply(AccessTranslator::toModel);
+    }
+
+    /** Returns the policy with Kafka's ACLs as they were written, and not as rules. */
+    public CompletableFuture<AccessPolicy> describeWithAcls() {
+        return ask(DescribeAccessRequest.newBuilder().setSeparateKafkaAcls(true).build())
+                .thenApply(AccessTranslator::toModel);
+    }
+
+    public CompletableFuture<List<Reply<UserDescription>>> users() {
+        return ask().thenApply(answer -> Reply.each(answer.getUsersList(), AccessCalls::user));
+    }
+
+    private static UserDescription user(io.taffrail.api.v1.UserDescription user) {
+        return new UserDescription(
+                user.getName(),
+                user.getMechanismsList().stream()
+                        .map(
+                                each ->
+                                        each.getMechanism()
+                                                .name()
+                                                .replace("_MECHANISM", "")
+                                                .replace('_', '-'))
+                        .toList());
     }
 
     public CompletableFuture<List<Reply<AccessRule>>> rules() {
@@ -63,19 +93,15 @@ public final class AccessCalls {
     }
 
     private CompletableFuture<DescribeAccessResponse> ask() {
+        return ask(DescribeAccessRequest.getDefaultInstance());
+    }
+
+    private CompletableFuture<DescribeAccessResponse> ask(DescribeAccessRequest request) {
         return UnaryCall.read(
                 connection,
                 AdminServiceGrpc.getDescribeAccessMethod(),
-                DescribeAccessRequest.getDefaultInstance(),
+                request,
                 "cannot list rules and quotas");
-    }
-
-    private static AccessPolicy policy(DescribeAccessResponse answer) {
-        return AccessPolicy.EMPTY.apply(
-                new AccessChange(
-                        answer.getRulesList().stream().map(AccessTranslator::toModel).toList(),
-                        List.of(),
-                        answer.getQuotasList().stream().map(AccessTranslator::toModel).toList()));
     }
 
     public CompletableFuture<Reply<AccessCheck>> check(String principal, Permission permission) {

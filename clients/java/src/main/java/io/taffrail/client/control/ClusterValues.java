@@ -136,7 +136,8 @@ final class ClusterValues {
                 switch (endpoint.getKind()) {
                     case ENDPOINT_KIND_API -> BrokerEndpoint.Kind.API;
                     case ENDPOINT_KIND_RAFT -> BrokerEndpoint.Kind.RAFT;
-                    case ENDPOINT_KIND_KAFKA -> BrokerEndpoint.Kind.KAFKA;
+                    case ENDPOINT_KIND_KAFKA, ENDPOINT_KIND_KAFKA_LISTENER ->
+                            BrokerEndpoint.Kind.KAFKA;
                     case ENDPOINT_KIND_HTTP -> BrokerEndpoint.Kind.HTTP;
                     case ENDPOINT_KIND_UNSPECIFIED, UNRECOGNIZED -> BrokerEndpoint.Kind.UNKNOWN;
                 };

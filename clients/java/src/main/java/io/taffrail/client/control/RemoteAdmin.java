@@ -46,6 +46,7 @@ import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.HealthLog;
@@ -306,6 +307,11 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<AccessPolicy> describeAccess() {
         return access.describe();
+    }
+
+    @Override
+    public CompletableFuture<List<UserDescription>> listUsers() {
+        return access.users().thenApply(Reply::values);
     }
 
     @Override

@@ -80,6 +80,7 @@ class RenewalTest {
                         TrustedProxies.NONE,
                         host,
                         () -> MetadataImage.EMPTY,
+                        Optional::empty,
                         clock,
                         new SimpleMeterRegistry(),
                         MemoryPlan.ofThisProcess());

@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
+import com.google.common.hash.HashCode;
+import com.google.common.hash.HashFunction;
+import com.google.common.hash.Hashing;
+import com.ongres.scram.common.ScramFunctions;
+import io.taffrail.broker.metadata.NoMetadata;
+import io.taffrail.model.Clock;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.User;
+import io.taffrail.model.access.Verifier;
+import io.taffrail.model.cluster.MetadataImage;
+import java.net.InetAddress;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Check of users' passwords, proofs and keys against the present metadata. A name without a user
+ * takes the same steps, and gets the same refusal (U6). Thread-safe, and no method blocks.
+ */
+final class Passwords implements AutoCloseable {
+    private static final int MAX_PASSWORD_CHARACTERS = 1_024;
+    private static final int RANDOM_BYTES = 32;
+    private static final int PROVED_BYTES = 800;
+
+    /** Password that was right, so that the user's next connections need no derivation. */
+    private record Proved(HashCode password, UserKey key) {}
+
+    private final Supplier<MetadataImage> metadata;
+    private final Supplier<Optional<String>> clusterId;
+    private final Guesses guesses;
+    private final SecureRandom random = new SecureRandom();
+    private final HashFunction digest =
+            Hashing.hmacSha256(ScramFunctions.salt(RANDOM_BYTES, random));
+    private final Cache<String, Proved> proved;
+
+    Passwords(
+            Supplier<MetadataImage> metadata,
+            Supplier<Optional<String>> clusterId,
+            Clock clock,
+            long cacheBytes) {
+        this.metadata = metadata;
+        this.clusterId = clusterId;
+        this.guesses = new Guesses(clock, cacheBytes / 2);
+        this.proved = CacheBuilder.newBuilder().maximumSize(cacheBytes / 2 / PROVED_BYTES).build();
+    }
+
+    /** Returns the refusal of a wrong password, which does not say whether the user exists. */
+    static RefusedException wrong() {
+        return Caller.unknown("the user's name or password is wrong");
+    }
+
+    /** Refuses with an error that clients retry, while this node cannot know the users. */
+    private AccessPolicy policy() throws RefusedException {
+        MetadataImage image = metadata.get();
+        if (NoMetadata.isIn(image) || clusterId.get().isEmpty()) {
+            throw new RefusedException(NoMetadata.failure());
+        }
+        return image.access();
+    }
+
+    UserKey checkKey(String token) throws RefusedException {
+        return UserKey.ofToken(token, policy())
+                .orElseThrow(() -> Caller.unknown("the user was deleted, or has another password"));
+    }
+
+    /** Completes with the user's key, or fails with a {@link RefusedException}. */
+    CompletableFuture<UserKey> check(String name, String password, InetAddress address)
+            throws RefusedException {
+        var unused = policy();
+        if (!User.isName(name)
+                || password.isEmpty()
+                || password.length() > MAX_PASSWORD_CHARACTERS) {
+            throw wrong();
+        }
+        HashCode given = digest.hashString(password, UTF_8);
+        return guesses.check(
+                name, address, () -> remembered(name, given), () -> derive(name, password, given));
+    }
+
+    private Optional<UserKey> remembered(String name, HashCode password) {
+        return Optional.ofNullable(proved.getIfPresent(name))
+                .filter(known -> known.password.equals(password))
+                .map(Proved::key)
+                .filter(key -> key.isValidIn(metadata.get().access()));
+    }
+
+    private Optional<UserKey> derive(String name, String password, HashCode given) {
+        for (Mechanism mechanism : Mechanism.values()) {
+            Verifier verifier = verifierOf(name, mechanism);
+            Optional<UserKey> key =
+                    UserKey.ifAccepted(name, verifier, Scram.clientKey(verifier, password));
+            if (key.isPresent()) {
+                proved.put(name, new Proved(given, key.get()));
+                return key;
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Returns the user's verifier, or one that looks like it and accepts nothing. */
+    private Verifier verifierOf(String name, Mechanism mechanism) {
+        byte[] noKey = new byte[mechanism.keyBytes()];
+        Verifier decoy =
+                Verifier.of(
+                        mechanism,
+                        Verifier.MIN_ITERATIONS,
+                        Verifier.usualSalt(clusterId.get().orElseThrow(), name),
+                        noKey,
+                        noKey);
+        return metadata.get()
+                .access()
+                .user(name)
+                .flatMap(user -> user.verifier(mechanism))
+                .orElse(decoy);
+    }
+
+    ScramExchange beginScram(Mechanism mechanism, String clientFirst) throws RefusedException {
+        var unused = policy();
+        String nonce = HexFormat.of().formatHex(ScramFunctions.salt(RANDOM_BYTES / 2, random));
+        ScramExchange exchange =
+                ScramExchange.begin(clientFirst, name -> verifierOf(name, mechanism), nonce);
+        if (!User.isName(exchange.user())) {
+            throw wrong();
+        }
+        return exchange;
+    }
+
+    /** Completes as {@link #check} does. */
+    CompletableFuture<UserKey> finishScram(
+            String name, ScramExchange.Proof proof, InetAddress address) {
+        return guesses.check(
+                name,
+                address,
+                Optional::empty,
+                () -> proof.check().filter(key -> key.isValidIn(metadata.get().access())));
+    }
+
+    @Override
+    public void close() {
+        guesses.close();
+    }
+}

@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api.transport;
+
+import io.taffrail.model.RefusedException;
+import java.net.SocketAddress;
+import java.util.function.Supplier;
+import javax.net.ssl.SSLSession;
+
+/**
+ * What a node lends to the server of Kafka's protocol in its process. Thread-safe.
+ *
+ * @param shown returns the certificate that the node shows to clients
+ */
+public record KafkaTls(Supplier<TlsIdentity> shown, Judge judge) {
+    /** Check of a client's certificate, which the handshake has left out. Does not block. */
+    public interface Judge {
+        String principalOf(SSLSession session, SocketAddress address) throws RefusedException;
+    }
+}

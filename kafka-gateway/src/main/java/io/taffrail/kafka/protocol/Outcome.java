@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.taffrail.kafka.cluster.Access;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.model.LogFailure;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Result of one item of an administrative request. Its message is null for a success. */
+record Outcome(Errors error, String message) {
+    static final Outcome DONE = new Outcome(Errors.NONE, null);
+
+    static final Outcome WITHOUT_SECURITY =
+            new Outcome(
+                    Errors.SECURITY_DISABLED,
+                    "the cluster does not enforce TLS, so no rule or quota applies to this client; see docs/install/security.md");
+
+    static Outcome invalid(String why) {
+        return new Outcome(Errors.INVALID_REQUEST, why);
+    }
+
+    /** Returns the outcome of a call that needs a permission on the cluster. */
+    static Outcome ofFailure(Throwable thrown) {
+        return of(Failures.of(thrown));
+    }
+
+    static Outcome of(LogFailure failure) {
+        Errors error =
+                switch (failure.error()) {
+                    case INVALID_ARGUMENT -> Errors.INVALID_REQUEST;
+                    case TOO_MANY_RULES -> Errors.POLICY_VIOLATION;
+                    case FEATURE_LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
+                    default -> KafkaErrors.ofCluster(failure);
+                };
+        return new Outcome(error, failure.message());
+    }
+
+    static CompletableFuture<Outcome> of(CompletableFuture<?> change) {
+        return change.handle((done, thrown) -> thrown == null ? DONE : ofFailure(thrown));
+    }
+
+    /** Returns whether the caller may change rules and quotas, and these would apply. */
+    static CompletableFuture<Outcome> ofEnforcedChange(Caller caller) {
+        return Access.isSecured(caller)
+                .thenCompose(
+                        secured ->
+                                secured
+                                        ? of(Access.requireAdministrator(caller))
+                                        : completedFuture(WITHOUT_SECURITY))
+                .exceptionally(Outcome::ofFailure);
+    }
+
+    boolean isDone() {
+        return error == Errors.NONE;
+    }
+
+    short code() {
+        return error.code();
+    }
+}
