@@ -3,6 +3,7 @@ package io.taffrail.cli;
 
 import io.taffrail.cli.access.AclCommand;
 import io.taffrail.cli.access.QuotaCommand;
+import io.taffrail.cli.access.UserCommand;
 import io.taffrail.cli.apply.ApplyCommand;
 import io.taffrail.cli.bench.BenchCommand;
 import io.taffrail.cli.cluster.BrokerCommand;
@@ -20,6 +21,7 @@ import io.taffrail.cli.quickstart.QuickstartCommand;
 import io.taffrail.cli.records.ConsumeCommand;
 import io.taffrail.cli.records.ProduceCommand;
 import io.taffrail.cli.recovery.RecoveryCommand;
+import io.taffrail.cli.security.SecurityCommand;
 import io.taffrail.cli.tier.TierCommand;
 import io.taffrail.cli.top.TopCommand;
 import io.taffrail.cli.topic.TopicCommand;
@@ -157,6 +159,8 @@ public final class Main {
         commands.put("transaction", () -> TransactionCommand.group(streams, connection));
         commands.put("cluster", () -> ClusterCommand.group(streams, connection));
         commands.put("broker", () -> BrokerCommand.group(streams, connection));
+        commands.put("security", () -> new SecurityCommand(streams));
+        commands.put("user", () -> new UserCommand(streams, connection));
         commands.put("acl", () -> new AclCommand(streams, connection));
         commands.put("quota", () -> new QuotaCommand(streams, connection));
         commands.put("apply", () -> new ApplyCommand(streams, connection));

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.OptionSpec;
  */
 final class OptionWarnings {
     private static final String WITHOUT_CLUSTER =
-            "quickstart|server|dev-cluster|test-node|kubernetes-label|completion|version|(log|tier|recovery) .*";
+            "quickstart|server|dev-cluster|test-node|kubernetes-label|completion|version|(log|tier|recovery|security) .*";
     private static final String OF_CLIENTS =
             "--(bootstrap|profile|tls-ca|tls-cert|tls-key|token-file)";
 
@@ -37,7 +37,7 @@ final class OptionWarnings {
                             "has no effect: it is only for commands that connect to a cluster as a client"),
                     new Rule(
                             ".*",
-                            "--to|--gateways",
+                            "--to|--gateways|--read|--write|--work|--aliases|--add-hosts",
                             GivenOptions::isEmptyList,
                             "has no effect, because its list is empty"),
                     beside("produce", "--key-separator", "--message"),

@@ -13,7 +13,7 @@ import picocli.CommandLine.Spec;
 /** Principal, operation and resource as arguments of a command. */
 final class RuleArguments {
     static final String PRINCIPAL =
-            "cert:NAME or token:SUBJECT. A * at the end matches all with this prefix.";
+            "cert:NAME, or token:NAME for a user or the subject of a token. A * at the end matches all with this prefix.";
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;

@@ -48,7 +48,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "apply",
         description = {
-            "Create and change topics, queues, rules and quotas as a YAML file names them.",
+            "Create and change topics, queues, users, rules and quotas as a YAML file names them.",
             "It prints each change, can be repeated, and deletes no topic or queue. It says how many records a shorter retention deletes. It checks all changes"
                     + " before it makes the first. The exit code is 2 for a mistake in the file."
                     + " docs/reference/command-rules.md describes the file."
@@ -91,13 +91,13 @@ public final class ApplyCommand implements Callable<Integer> {
 
     private Wanted read() throws IOException, Mistake {
         if (file.toString().equals("-")) {
-            return WantedFile.read(streams.in());
+            return WantedFile.read(streams.in(), Path.of(""));
         }
         if (Files.isDirectory(file)) {
             throw new CommandFailedException(file + " is a directory: name a file");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            return WantedFile.read(in);
+            return WantedFile.read(in, file.resolveSibling(""));
         }
     }
 
@@ -156,15 +156,20 @@ public final class ApplyCommand implements Callable<Integer> {
                         Wanted.Queue::name,
                         name -> admin.describeQueue(name).thenApply(queue -> queue.settings()),
                         LogError.UNKNOWN_GROUP);
-        boolean namesAccess = !wanted.rules().isEmpty() || !wanted.quotas().isEmpty();
+        boolean namesAccess =
+                !wanted.rules().isEmpty()
+                        || !wanted.quotas().isEmpty()
+                        || !wanted.users().isEmpty();
+        UserDifference users = new UserDifference(wanted, RemoteAdmin.of(admin));
         List<Change> changes =
                 Difference.between(
-                        wanted,
+                        wanted.withMoreRules(users.rules()),
                         topics,
                         queues,
                         namesAccess
                                 ? TaffrailClient.await(admin.describeAccess())
                                 : AccessPolicy.EMPTY); // it needs a permission
+        changes.addAll(users.passwords(warning -> warnAt(warning.line(), warning.value())));
         warnOfTopics(wanted, topics);
         Changer changer = new Changer(RemoteAdmin.of(admin));
         Map<Change, Forecast> forecasts = validate(changes, changer, client);

@@ -34,7 +34,7 @@ sealed interface Change {
      * Change as the command prints it.
      *
      * @param action "create" or "change"
-     * @param kind "topic", "queue", "rule" or "quota"
+     * @param kind "topic", "queue", "user", "rule" or "quota"
      * @param detail text for people; may be empty
      */
     record Description(String action, String kind, String name, String detail) {
@@ -182,9 +182,20 @@ sealed interface Change {
         }
     }
 
-    /** Change of a rule or a quota. */
+    /** Change of a user, a rule or a quota. */
     sealed interface OfAccess extends Change {
         AccessChange access();
+    }
+
+    record SetPassword(int line, boolean isNew, AccessChange access) implements OfAccess {
+        @Override
+        public Description describe() {
+            return new Description(
+                    isNew ? "create" : "change",
+                    "user",
+                    access.users().get(0).name(),
+                    isNew ? "" : "password");
+        }
     }
 
     record AddRule(int line, AccessRule rule) implements OfAccess {

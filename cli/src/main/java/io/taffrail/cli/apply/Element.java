@@ -39,7 +39,8 @@ record Element(String path, int line, Node node) {
         try {
             Node root = new Yaml(options).compose(new UnicodeReader(in));
             if (root == null) {
-                throw new Mistake(1, "the file is empty; expected topics, queues, rules or quotas");
+                throw new Mistake(
+                        1, "the file is empty; expected topics, queues, users, rules or quotas");
             }
             return new Element("", lineOf(root), root);
         } catch (MarkedYAMLException e) { // its message quotes the file, which may be a secret
@@ -117,6 +118,16 @@ record Element(String path, int line, Node node) {
         /** Returns the entries below a key, or none if it is missing. */
         Map<String, Element> entries(String key) throws Mistake {
             return all.containsKey(key) ? all.get(key).entries() : Map.of();
+        }
+
+        /** Returns the single value or the list below a key, or none if it is missing. */
+        List<String> texts(String key) throws Mistake {
+            boolean isSingle = all.containsKey(key) && all.get(key).node instanceof ScalarNode;
+            List<String> texts = new ArrayList<>();
+            for (Element item : isSingle ? List.of(all.get(key)) : items(key)) {
+                texts.add(item.text());
+            }
+            return texts;
         }
 
         /** Returns the items below a key, or none if it is missing. */

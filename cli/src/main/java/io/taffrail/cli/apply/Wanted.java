@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
+import io.taffrail.cli.access.Grants;
+import io.taffrail.cli.access.Password;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.access.AccessRule;
@@ -9,14 +11,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
-/** Topics, queues, rules and quotas that a file names, in its order. */
+/** Topics, queues, users, rules and quotas that a file names, in its order. */
 record Wanted(
         List<At<Topic>> topics,
         List<At<Queue>> queues,
+        List<At<User>> users,
         List<At<AccessRule>> rules,
         List<At<Quota>> quotas,
         List<At<String>> warnings) {
+    /** User, whose password stays as it is if none is named. */
+    record User(String name, Optional<Password> password, Grants grants) {}
+
+    Wanted withMoreRules(List<At<AccessRule>> more) {
+        return new Wanted(
+                topics,
+                queues,
+                users,
+                Stream.concat(more.stream(), rules.stream()).toList(),
+                quotas,
+                warnings);
+    }
+
     /**
      * Queue, of which only the named parts count.
      *

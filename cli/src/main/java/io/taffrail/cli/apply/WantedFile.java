@@ -2,6 +2,8 @@
 package io.taffrail.cli.apply;
 
 import io.taffrail.cli.PointInTime;
+import io.taffrail.cli.access.Grants;
+import io.taffrail.cli.access.Password;
 import io.taffrail.cli.apply.Element.Fields;
 import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.cli.queue.QueueStart;
@@ -14,12 +16,14 @@ import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Quota;
+import io.taffrail.model.access.User;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.Quantity;
 import io.taffrail.model.config.TopicSetting;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,8 +47,11 @@ final class WantedFile {
 
     private WantedFile() {}
 
-    static Wanted read(InputStream in) throws IOException, Mistake {
-        Fields file = Element.read(in).fields("topics", "queues", "rules", "quotas");
+    /**
+     * @param folder start of the paths in the file
+     */
+    static Wanted read(InputStream in, Path folder) throws IOException, Mistake {
+        Fields file = Element.read(in).fields("topics", "queues", "users", "rules", "quotas");
         List<At<Wanted.Topic>> topics = new ArrayList<>();
         for (var each : file.entries("topics").entrySet()) {
             topics.add(new At<>(each.getValue().line(), topic(each.getKey(), each.getValue())));
@@ -65,7 +72,40 @@ final class WantedFile {
                             each.getValue().line(),
                             quota(each.getKey(), each.getValue(), warnings)));
         }
-        return new Wanted(topics, queues, rules, quotas, warnings);
+        List<At<Wanted.User>> users = new ArrayList<>();
+        for (var each : file.entries("users").entrySet()) {
+            int line = each.getValue().line();
+            Wanted.User user = user(each.getKey(), each.getValue(), folder);
+            user.password()
+                    .flatMap(Password::warning)
+                    .ifPresent(text -> warnings.add(new At<>(line, text)));
+            users.add(new At<>(line, user));
+        }
+        return new Wanted(topics, queues, users, rules, quotas, warnings);
+    }
+
+    private static Wanted.User user(String name, Element user, Path folder) throws Mistake {
+        user.check(() -> User.requireName(name));
+        Fields fields = user.fields("passwordFile", "read", "write", "groups", "work", "admin");
+        Grants grants =
+                new Grants(
+                        fields.texts("read"),
+                        fields.texts("write"),
+                        fields.texts("groups"),
+                        fields.texts("work"),
+                        optional(fields, "admin", WantedFile::flag).orElse(false));
+        user.check(() -> grants.rulesOf(name, queue -> queue));
+        Optional<Path> file = optional(fields, "passwordFile", folder::resolve);
+        try {
+            return new Wanted.User(
+                    name,
+                    file.isEmpty()
+                            ? Optional.empty()
+                            : Optional.of(Password.read(name, file.get())),
+                    grants);
+        } catch (IOException e) {
+            throw fields.required("passwordFile").mistake(e.getMessage());
+        }
     }
 
     private static Wanted.Topic topic(String name, Element topic) throws Mistake {

@@ -84,7 +84,8 @@ public final class DevClusterCommand implements Callable<Integer> {
 
     @Option(
             names = "--kafka",
-            description = "Also serve Kafka's protocol, on port 9092 if that is free.")
+            description =
+                    "Also serve Kafka's protocol, on port 9092 if that is free. Its clients create topics on demand.")
     private boolean kafka;
 
     /**

@@ -10,13 +10,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.cli.apply.Wanted.At;
 import java.io.ByteArrayInputStream;
 import java.nio.charset.Charset;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class WantedFileTest {
     private static Wanted read(String text, Charset encoding) throws Exception {
-        return WantedFile.read(new ByteArrayInputStream(text.getBytes(encoding)));
+        return WantedFile.read(new ByteArrayInputStream(text.getBytes(encoding)), Path.of(""));
     }
 
     @Test

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.access;
+
+import com.ongres.scram.common.ScramFunctions;
+import com.ongres.scram.common.ScramMechanism;
+import com.ongres.scram.common.StringPreparation;
+import io.taffrail.api.transport.SecretFile;
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.ClusterDescription;
+import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.UserChange;
+import io.taffrail.model.access.Verifier;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Password of a user, which only {@link #token} shows. The cluster gets its verifiers (U1).
+ * Immutable.
+ */
+public final class Password {
+    private static final int RANDOM_BYTES = 16;
+    private static final int SHORTEST_ADVISED = 16;
+
+    private final String user;
+    private final String text;
+
+    private Password(String user, String text) {
+        this.user = user;
+        this.text = text;
+    }
+
+    static Password generate(String user) {
+        return new Password(
+                user,
+                HexFormat.of().formatHex(ScramFunctions.salt(RANDOM_BYTES, new SecureRandom())));
+    }
+
+    /** Reads a file that has the password, or the user's whole token. */
+    public static Password read(String user, Path file) throws IOException {
+        String given = SecretFile.text(file).strip();
+        String text = given.startsWith(user + ":") ? given.substring(user.length() + 1) : given;
+        if (text.matches("[^:]+:[0-9a-f]{" + 2 * RANDOM_BYTES + "}")) {
+            throw new CommandFailedException(file + " has the token of another user than " + user);
+        }
+        if (!text.matches("[!-~]{1,1024}")) { // a header could not carry it
+            throw new CommandFailedException(
+                    file
+                            + " must contain one password of 1 to 1024 printable ASCII characters, without spaces");
+        }
+        return new Password(user, text);
+    }
+
+    public Optional<String> warning() {
+        return text.length() < SHORTEST_ADVISED
+                ? Optional.of(
+                        "the password of %s has fewer than %d characters, so it may be guessed"
+                                .formatted(user, SHORTEST_ADVISED))
+                : Optional.empty();
+    }
+
+    String token() {
+        return user + ":" + text;
+    }
+
+    /** Returns the change that sets it. The same password gives the same change. */
+    public UserChange change(String clusterId, boolean mustBeNew) {
+        byte[] salt = Verifier.usualSalt(clusterId, user);
+        return new UserChange(
+                user,
+                Stream.of(Mechanism.values()).map(each -> verifier(each, salt)).toList(),
+                List.of(),
+                mustBeNew);
+    }
+
+    private Verifier verifier(Mechanism mechanism, byte[] salt) {
+        ScramMechanism scram = ScramMechanism.byName(mechanism.toString());
+        byte[] salted =
+                ScramFunctions.saltedPassword(
+                        scram,
+                        StringPreparation.NO_PREPARATION,
+                        text.toCharArray(),
+                        salt,
+                        Verifier.MIN_ITERATIONS);
+        return Verifier.of(
+                mechanism,
+                Verifier.MIN_ITERATIONS,
+                salt,
+                ScramFunctions.storedKey(scram, ScramFunctions.clientKey(scram, salted)),
+                ScramFunctions.serverKey(scram, salted));
+    }
+
+    /** Returns the id of a cluster that can store users. Older nodes would ignore them. */
+    public static String clusterIdOf(Admin admin) throws CommandFailedException {
+        ClusterDescription cluster = TaffrailClient.await(admin.describeCluster());
+        if (cluster.featureLevel() < FeatureLevel.USERS) {
+            throw new CommandFailedException(
+                    "users need feature level %d, but the cluster has %d: upgrade all nodes, and run 'taffrail cluster finalize'"
+                            .formatted(FeatureLevel.USERS, cluster.featureLevel()));
+        }
+        return cluster.clusterId();
+    }
+}

@@ -1,0 +1,337 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.access;
+
+import static io.taffrail.client.TaffrailClient.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.common.collect.Lists;
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Plural;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.UserDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.KafkaAcl;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import io.taffrail.model.access.User;
+import io.taffrail.model.access.UserChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code taffrail user} with its commands. */
+@Command(name = "user", description = "Show and change the users that sign in with a password.")
+public final class UserCommand {
+    private static final int ITEMS_IN_A_CALL = 1_000;
+
+    private final Streams streams;
+    private final Connection connection;
+
+    public UserCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    /** User as the argument of a command. */
+    static final class Name {
+        @Spec(Spec.Target.MIXEE)
+        private CommandSpec spec;
+
+        @Parameters(
+                paramLabel = "NAME",
+                description = "Name of the user. Its principal in rules and quotas is token:NAME.")
+        private String text;
+
+        String checked() {
+            return check(() -> User.requireName(text));
+        }
+
+        <T> T check(Supplier<T> step) {
+            try {
+                return step.get();
+            } catch (IllegalArgumentException e) {
+                throw new ParameterException(spec.commandLine(), e.getMessage());
+            }
+        }
+    }
+
+    /** Source of a new password. */
+    static final class PasswordOption {
+        @Option(
+                names = "--password-file",
+                paramLabel = "FILE",
+                description =
+                        "Take the password from this file. Default: generate one with 128 random bits.")
+        private Path file;
+
+        Password of(String user) throws IOException {
+            return file == null ? Password.generate(user) : Password.read(user, file);
+        }
+    }
+
+    /** Jobs as options of a command. */
+    static final class Jobs {
+        @Option(
+                names = "--read",
+                paramLabel = "TOPIC",
+                split = ",",
+                description =
+                        "Let the user read these topics. A * at the end matches all with this prefix.")
+        private List<String> read = List.of();
+
+        @Option(
+                names = "--write",
+                paramLabel = "TOPIC",
+                split = ",",
+                description = "Let the user write to these topics.")
+        private List<String> write = List.of();
+
+        @Option(
+                names = {"-g", "--group"},
+                paramLabel = "GROUP",
+                split = ",",
+                description =
+                        "Let the user join these groups, and use them in transactions. Default: with --read, the group NAME.")
+        private List<String> groups = List.of();
+
+        @Option(
+                names = "--work",
+                paramLabel = "QUEUE",
+                split = ",",
+                description = "Let the user work for these queues, which must exist.")
+        private List<String> queues = List.of();
+
+        @Option(names = "--admin", description = "Let the user do everything.")
+        private boolean isAdministrator;
+
+        Grants grants() {
+            return new Grants(read, write, groups, queues, isAdministrator);
+        }
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Create a user with the rules that its jobs need, and print its token NAME:PASSWORD.",
+                "Redirect the token to a file, because the cluster cannot show it again."
+            })
+    void create(
+            @Mixin Name name,
+            @Mixin Jobs jobs,
+            @Mixin PasswordOption source,
+            @Mixin OutputOption output)
+            throws IOException {
+        String user = name.checked();
+        var unused = name.check(() -> jobs.grants().rulesOf(user, queue -> queue));
+        Password password = source.of(user);
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            String clusterId = Password.clusterIdOf(admin);
+            if (exists(admin, user)) {
+                throw new CommandFailedException(
+                        "user %s exists already. Change its rules with 'taffrail acl', or get a new token with 'taffrail user password %1$s'"
+                                .formatted(user));
+            }
+            List<AccessRule> rules =
+                    jobs.grants()
+                            .rulesOf(
+                                    user,
+                                    queue -> await(admin.describeQueue(queue)).settings().topic());
+            await(
+                    admin.alterAccess(
+                            new AccessChange(rules, List.of(), List.of())
+                                    .withUsers(List.of(password.change(clusterId, true)))));
+            print(user, password, output);
+            List<AccessRule> all = rulesOf(user, await(admin.describeAccess()));
+            streams.err()
+                    .println(
+                            "created the user %s, who may: %s"
+                                    .formatted(
+                                            user,
+                                            all.isEmpty()
+                                                    ? "nothing yet. Add rules with 'taffrail acl add token:"
+                                                            + user
+                                                            + "'"
+                                                    : text(all)));
+            rules.forEach(
+                    rule -> LiteralNames.warning(rule.name()).ifPresent(streams.err()::println));
+            Enforcement.warnings(admin, List.of()).forEach(streams.err()::warn);
+        }
+    }
+
+    @Command(
+            name = "password",
+            description =
+                    "Replace the password of a user, and print its new token. Calls with the former one end within a second.")
+    void password(@Mixin Name name, @Mixin PasswordOption source, @Mixin OutputOption output)
+            throws IOException {
+        String user = name.checked();
+        Password password = source.of(user);
+        try (TaffrailClient client = connection.open()) {
+            Admin admin = client.admin();
+            requireUser(admin, user);
+            boolean changed =
+                    await(
+                            admin.alterAccess(
+                                    AccessChange.of(
+                                            password.change(Password.clusterIdOf(admin), false))));
+            print(user, password, output);
+            streams.err()
+                    .println(
+                            changed
+                                    ? "changed the password of " + user
+                                    : user + " has this password already");
+        }
+    }
+
+    @Command(name = "list", description = "List the users with the rules that apply to them.")
+    void list(@Mixin OutputOption output) throws IOException {
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            List<Reply<UserDescription>> users = await(admin.access().users());
+            if (output.json()) {
+                ProtoJson.print(streams.out(), users);
+                return;
+            }
+            AccessPolicy policy = await(admin.describeAccess());
+            Table table = new Table("USER", "MECHANISMS", "RULES");
+            for (UserDescription user : Reply.values(users)) {
+                List<AccessRule> rules = rulesOf(user.name(), policy);
+                table.row(
+                        user.name(),
+                        String.join(",", user.mechanisms()),
+                        rules.isEmpty() ? "-" : text(rules));
+            }
+            table.writeTo(streams.out());
+        }
+    }
+
+    @Command(
+            name = "delete",
+            description =
+                    "Delete a user with its own rules and its quota. Its calls end within a second.")
+    void delete(@Mixin Name name, @Mixin OutputOption output) throws IOException {
+        String user = name.checked();
+        NamePattern principal = User.principalOf(user);
+        try (TaffrailClient client = connection.open()) {
+            RemoteAdmin admin = RemoteAdmin.of(client.admin());
+            requireUser(admin, user);
+            AccessPolicy policy = await(admin.access().describeWithAcls());
+            List<AccessRule> rules =
+                    policy.rules().stream()
+                            .filter(rule -> rule.principal().equals(principal))
+                            .toList();
+            List<KafkaAcl> acls =
+                    policy.acls().stream()
+                            .filter(acl -> acl.principal().equals(principal))
+                            .toList();
+            List<AccessChange> steps = new ArrayList<>();
+            Lists.partition(rules, ITEMS_IN_A_CALL)
+                    .forEach(some -> steps.add(new AccessChange(List.of(), some, List.of())));
+            Lists.partition(acls, ITEMS_IN_A_CALL)
+                    .forEach(some -> steps.add(AccessChange.ofAcls(List.of(), some)));
+            if (await(admin.describeCaller()).principal().equals(principal.text())) {
+                throw new CommandFailedException(
+                        "you are signed in as %s, and a user cannot delete itself. Use another administrator"
+                                .formatted(user));
+            }
+            // The user comes last, so that the command can be repeated after a failure.
+            steps.forEach(step -> await(admin.alterAccess(step)));
+            Reply<Boolean> done =
+                    await(
+                            admin.access()
+                                    .alter(
+                                            AccessChange.set(Quota.none(principal))
+                                                    .withUsers(List.of(UserChange.delete(user)))));
+            if (output.json()) {
+                ProtoJson.print(streams.out(), done);
+            }
+            streams.err()
+                    .println(
+                            "deleted the user %s with %s"
+                                    .formatted(
+                                            user, Plural.of(rules.size() + acls.size(), "rule")));
+        }
+    }
+
+    private static boolean exists(Admin admin, String user) {
+        return await(admin.listUsers()).stream().anyMatch(each -> each.name().equals(user));
+    }
+
+    private static void requireUser(Admin admin, String user) throws CommandFailedException {
+        if (!exists(admin, user)) {
+            throw new CommandFailedException(
+                    "there is no user " + user + ". List the users with 'taffrail user list'");
+        }
+    }
+
+    private static List<AccessRule> rulesOf(String user, AccessPolicy policy) {
+        return policy.rightsOf(User.principalOf(user).text()).rules();
+    }
+
+    private static String text(List<AccessRule> rules) {
+        return rules.stream()
+                .map(rule -> rule.operation() + " " + rule.resource())
+                .distinct()
+                .collect(Collectors.joining(", "));
+    }
+
+    private void print(String user, Password password, OutputOption output) throws IOException {
+        password.warning().ifPresent(streams.err()::warn);
+        protectOutput();
+        try {
+            if (output.json()) {
+                JsonLines.print(
+                        streams.out(),
+                        json -> {
+                            json.writeStringField("name", user);
+                            json.writeStringField("token", password.token());
+                        });
+            } else {
+                streams.out().write((password.token() + "\n").getBytes(UTF_8));
+            }
+        } catch (IOException e) {
+            throw new CommandFailedException(
+                    "the password of %s is set, but its token could not be written. Get another one with 'taffrail user password %1$s'"
+                            .formatted(user),
+                    e);
+        }
+    }
+
+    /** Lets only its owner read a file that the shell has just created for the token. */
+    private void protectOutput() {
+        Path file = Path.of("/dev/stdout");
+        try {
+            if (Files.isRegularFile(file) && Files.size(file) == 0) {
+                Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+            }
+        } catch (IOException | UnsupportedOperationException e) {
+            streams.err()
+                    .warn(
+                            "others may be able to read the file with the token: check its permissions");
+        }
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.apply;
+
+import static io.taffrail.client.TaffrailClient.await;
+
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.access.Password;
+import io.taffrail.cli.apply.Wanted.At;
+import io.taffrail.client.admin.UserDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/**
+ * Finder of what a cluster lacks of the users in a file. Its methods throw the cluster's refusal.
+ */
+record UserDifference(Wanted wanted, RemoteAdmin admin) {
+    /** Returns the rules that the users' jobs need. */
+    List<At<AccessRule>> rules() {
+        return wanted.users().stream()
+                .flatMap(
+                        user ->
+                                user
+                                        .value()
+                                        .grants()
+                                        .rulesOf(user.value().name(), this::topicOf)
+                                        .stream()
+                                        .map(rule -> new At<>(user.line(), rule)))
+                .toList();
+    }
+
+    private String topicOf(String queue) {
+        return wanted.queues().stream()
+                .map(At::value)
+                .filter(each -> each.name().equals(queue))
+                .map(Wanted.Queue::topic)
+                .findFirst()
+                .orElseGet(() -> await(admin.describeQueue(queue)).settings().topic());
+    }
+
+    /** Returns a change for each password that differs. Only the cluster can tell which do. */
+    List<Change> passwords(Consumer<At<String>> warnings) throws CommandFailedException {
+        if (wanted.users().isEmpty()) {
+            return List.of();
+        }
+        String clusterId = Password.clusterIdOf(admin);
+        Set<String> present =
+                await(admin.listUsers()).stream()
+                        .map(UserDescription::name)
+                        .collect(Collectors.toSet());
+        List<Change> changes = new ArrayList<>();
+        for (At<Wanted.User> at : wanted.users()) {
+            String name = at.value().name();
+            boolean isNew = !present.contains(name);
+            Optional<AccessChange> change =
+                    at.value()
+                            .password()
+                            .map(password -> AccessChange.of(password.change(clusterId, false)));
+            if (change.isEmpty() && isNew) {
+                warnings.accept(
+                        new At<>(
+                                at.line(),
+                                "user %s cannot sign in until it has a passwordFile, or you run 'taffrail user create %1$s'"
+                                        .formatted(name)));
+            }
+            change.filter(each -> isNew || await(admin.access().validate(each)))
+                    .ifPresent(each -> changes.add(new Change.SetPassword(at.line(), isNew, each)));
+        }
+        return changes;
+    }
+}
