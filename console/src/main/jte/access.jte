@@ -1,19 +1,25 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import static io.taffrail.console.pages.Format.*
 @import io.taffrail.client.admin.Caller
+@import io.taffrail.client.admin.UserDescription
+@import io.taffrail.console.pages.AccessPage.UserRow
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.web.Parameters
 @import io.taffrail.model.access.AccessRule
 @import io.taffrail.model.access.Quota
+@import java.util.List
 @param Frame frame
 @param Parameters query
 @param Caller caller
+@param Paged<UserDescription> users
+@param List<UserRow> userRows
+@param String usersAbsence
 @param String absence
 @param Paged<AccessRule> rules
 @param Paged<Quota> quotas
 @template.part.layout(frame = frame, title = "Access", content = @`
-  <div class="title"><h1>Access</h1><div class="actions">@template.part.search(query = query, label = "Search rules and quotas")</div></div>
+  <div class="title"><h1>Access</h1><div class="actions">@template.part.search(query = query, label = "Search users, rules and quotas")</div></div>
   <section id="caller" class="card" hx-swap-oob="true">
     <h2>You are @if(caller.principal().isEmpty())${caller.enforced() ? "a node" : "anonymous"}@else<code>${name(caller.principal())}</code>@endif</h2>
     @if(!caller.enforced())<p class="note warn">The brokers accept clients without TLS, which may do everything. Rules and quotas bind only the others.</p>@endif
@@ -30,6 +36,31 @@
       <thead><tr><th>Your quota</th><th class="num">In</th><th class="num">Out</th><th class="num">Requests</th></tr></thead>
       <tbody><tr><td>on each broker</td>@template.part.quota(quota = caller.quota())</tr></tbody>
     </table></div>
+  </section>
+  <section class="card">
+    <h2>Users</h2>
+    <div class="scroll"><table id="users" hx-swap-oob="true">
+      <thead><tr><th>User</th><th>Mechanisms</th><th>Rules</th></tr></thead>
+      <tbody>
+      @for(UserRow row : userRows)
+        <tr>
+          <th scope="row">${name(row.user().name())}</th>
+          <td>${String.join(", ", row.user().mechanisms())}</td>
+          <td>
+            @for(AccessRule rule : row.rules().subList(0, Math.min(20, row.rules().size())))
+              <span class="badge">${word(rule.operation())} ${name(rule.resource())}</span>
+            @else
+              none
+            @endfor
+            @if(row.rules().size() > 20)and ${row.rules().size() - 20} more@endif
+          </td>
+        </tr>
+      @else
+        <tr><td class="empty" colspan="3">${usersAbsence.isEmpty() ? "No users with passwords. Add one with 'taffrail user create'." : usersAbsence}</td></tr>
+      @endfor
+      </tbody>
+    </table></div>
+    @template.part.pager(frame = frame, query = query, paged = users, id = "user-pager")
   </section>
   <section class="card">
     <h2>Rules</h2>

@@ -17,6 +17,7 @@ import io.taffrail.client.admin.QuorumDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TransactionListing;
+import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
@@ -174,6 +175,10 @@ public final class Monitor {
 
     public Reading<Caller> caller() {
         return reading("caller", "", admin::describeCaller);
+    }
+
+    public Reading<List<UserDescription>> users() {
+        return reading("users", "", admin::listUsers);
     }
 
     public Reading<AccessPolicy> access() {

@@ -3,13 +3,14 @@ package io.taffrail.console.pages;
 
 import io.taffrail.console.live.Sessions;
 import io.taffrail.console.web.Exchange;
+import io.taffrail.console.web.Parameters;
 import io.taffrail.console.web.Site;
 import java.io.IOException;
 import java.util.Map;
 
 /**
- * Signing in with a token, and out. The browser gets a random id, and the token stays in the
- * console's memory.
+ * Signing in with a password or a token, and out. The browser gets a random id, and the token stays
+ * in the console's memory.
  */
 record SignInPage(Sessions sessions) {
     static final String COOKIE = "taffrail";
@@ -24,12 +25,8 @@ record SignInPage(Sessions sessions) {
     /** Answers a request for signing in or out. Returns false if it asks for something else. */
     boolean serve(Exchange exchange, Frame frame) throws IOException {
         if (exchange.path().equals(Site.SIGN_IN) && exchange.isPost()) {
-            String token =
-                    exchange.form()
-                            .required("token")
-                            .strip()
-                            .replaceFirst("(?i)^(Authorization:\\s*)?Bearer\\s+", "");
-            exchange.setCookie(COOKIE, sessions.signIn(token, exchange.client()));
+            exchange.setCookie(
+                    COOKIE, sessions.signIn(tokenIn(exchange.form()), exchange.client()));
             sessions.end(exchange.cookie(COOKIE));
             exchange.redirect(Format.link(local(exchange.query().raw("next"))));
         } else if (exchange.path().equals(Site.SIGN_IN)) {
@@ -44,6 +41,16 @@ record SignInPage(Sessions sessions) {
             return false;
         }
         return true;
+    }
+
+    /** Accepts a user's whole token in the place of its password, too. */
+    private static String tokenIn(Parameters form) {
+        String secret =
+                form.required("token")
+                        .strip()
+                        .replaceFirst("(?i)^(Authorization:\\s*)?Bearer\\s+", "");
+        String user = form.raw("user").strip();
+        return user.isEmpty() || secret.startsWith(user + ":") ? secret : user + ":" + secret;
     }
 
     /**
