@@ -241,11 +241,12 @@ func (QuorumRole) EnumDescriptor() ([]byte, []int) {
 type EndpointKind int32
 
 const (
-	EndpointKind_ENDPOINT_KIND_UNSPECIFIED EndpointKind = 0
-	EndpointKind_ENDPOINT_KIND_API         EndpointKind = 1
-	EndpointKind_ENDPOINT_KIND_RAFT        EndpointKind = 2
-	EndpointKind_ENDPOINT_KIND_HTTP        EndpointKind = 3
-	EndpointKind_ENDPOINT_KIND_KAFKA       EndpointKind = 4
+	EndpointKind_ENDPOINT_KIND_UNSPECIFIED    EndpointKind = 0
+	EndpointKind_ENDPOINT_KIND_API            EndpointKind = 1
+	EndpointKind_ENDPOINT_KIND_RAFT           EndpointKind = 2
+	EndpointKind_ENDPOINT_KIND_HTTP           EndpointKind = 3
+	EndpointKind_ENDPOINT_KIND_KAFKA          EndpointKind = 4
+	EndpointKind_ENDPOINT_KIND_KAFKA_LISTENER EndpointKind = 5
 )
 
 // Enum value maps for EndpointKind.
@@ -256,13 +257,15 @@ var (
 		2: "ENDPOINT_KIND_RAFT",
 		3: "ENDPOINT_KIND_HTTP",
 		4: "ENDPOINT_KIND_KAFKA",
+		5: "ENDPOINT_KIND_KAFKA_LISTENER",
 	}
 	EndpointKind_value = map[string]int32{
-		"ENDPOINT_KIND_UNSPECIFIED": 0,
-		"ENDPOINT_KIND_API":         1,
-		"ENDPOINT_KIND_RAFT":        2,
-		"ENDPOINT_KIND_HTTP":        3,
-		"ENDPOINT_KIND_KAFKA":       4,
+		"ENDPOINT_KIND_UNSPECIFIED":    0,
+		"ENDPOINT_KIND_API":            1,
+		"ENDPOINT_KIND_RAFT":           2,
+		"ENDPOINT_KIND_HTTP":           3,
+		"ENDPOINT_KIND_KAFKA":          4,
+		"ENDPOINT_KIND_KAFKA_LISTENER": 5,
 	}
 )
 
@@ -624,6 +627,55 @@ func (x AclResourceKind) Number() protoreflect.EnumNumber {
 // Deprecated: Use AclResourceKind.Descriptor instead.
 func (AclResourceKind) EnumDescriptor() ([]byte, []int) {
 	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{10}
+}
+
+type ScramMechanism int32
+
+const (
+	ScramMechanism_SCRAM_MECHANISM_UNSPECIFIED ScramMechanism = 0
+	ScramMechanism_SCRAM_MECHANISM_SHA_256     ScramMechanism = 1
+	ScramMechanism_SCRAM_MECHANISM_SHA_512     ScramMechanism = 2
+)
+
+// Enum value maps for ScramMechanism.
+var (
+	ScramMechanism_name = map[int32]string{
+		0: "SCRAM_MECHANISM_UNSPECIFIED",
+		1: "SCRAM_MECHANISM_SHA_256",
+		2: "SCRAM_MECHANISM_SHA_512",
+	}
+	ScramMechanism_value = map[string]int32{
+		"SCRAM_MECHANISM_UNSPECIFIED": 0,
+		"SCRAM_MECHANISM_SHA_256":     1,
+		"SCRAM_MECHANISM_SHA_512":     2,
+	}
+)
+
+func (x ScramMechanism) Enum() *ScramMechanism {
+	p := new(ScramMechanism)
+	*p = x
+	return p
+}
+
+func (x ScramMechanism) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (ScramMechanism) Descriptor() protoreflect.EnumDescriptor {
+	return file_taffrail_v1_admin_service_proto_enumTypes[11].Descriptor()
+}
+
+func (ScramMechanism) Type() protoreflect.EnumType {
+	return &file_taffrail_v1_admin_service_proto_enumTypes[11]
+}
+
+func (x ScramMechanism) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use ScramMechanism.Descriptor instead.
+func (ScramMechanism) EnumDescriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{11}
 }
 
 type CreateTopicRequest struct {
@@ -3550,6 +3602,7 @@ type BrokerEndpoint struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          EndpointKind           `protobuf:"varint,1,opt,name=kind,proto3,enum=taffrail.v1.EndpointKind" json:"kind,omitempty"`
 	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3594,6 +3647,13 @@ func (x *BrokerEndpoint) GetKind() EndpointKind {
 func (x *BrokerEndpoint) GetAddress() string {
 	if x != nil {
 		return x.Address
+	}
+	return ""
+}
+
+func (x *BrokerEndpoint) GetName() string {
+	if x != nil {
+		return x.Name
 	}
 	return ""
 }
@@ -6211,13 +6271,16 @@ func (x *PrincipalQuota) GetRequestsPerSecond() int64 {
 }
 
 type AlterAccessRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	AddedRules    []*AclRule             `protobuf:"bytes,1,rep,name=added_rules,json=addedRules,proto3" json:"added_rules,omitempty"`
-	RemovedRules  []*AclRule             `protobuf:"bytes,2,rep,name=removed_rules,json=removedRules,proto3" json:"removed_rules,omitempty"`
-	Quotas        []*PrincipalQuota      `protobuf:"bytes,3,rep,name=quotas,proto3" json:"quotas,omitempty"`
-	ValidateOnly  bool                   `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	AddedRules       []*AclRule             `protobuf:"bytes,1,rep,name=added_rules,json=addedRules,proto3" json:"added_rules,omitempty"`
+	RemovedRules     []*AclRule             `protobuf:"bytes,2,rep,name=removed_rules,json=removedRules,proto3" json:"removed_rules,omitempty"`
+	Quotas           []*PrincipalQuota      `protobuf:"bytes,3,rep,name=quotas,proto3" json:"quotas,omitempty"`
+	ValidateOnly     bool                   `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	Users            []*UserChange          `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"`
+	AddedKafkaAcls   []*KafkaAcl            `protobuf:"bytes,6,rep,name=added_kafka_acls,json=addedKafkaAcls,proto3" json:"added_kafka_acls,omitempty"`
+	RemovedKafkaAcls []*KafkaAcl            `protobuf:"bytes,7,rep,name=removed_kafka_acls,json=removedKafkaAcls,proto3" json:"removed_kafka_acls,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *AlterAccessRequest) Reset() {
@@ -6278,6 +6341,247 @@ func (x *AlterAccessRequest) GetValidateOnly() bool {
 	return false
 }
 
+func (x *AlterAccessRequest) GetUsers() []*UserChange {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *AlterAccessRequest) GetAddedKafkaAcls() []*KafkaAcl {
+	if x != nil {
+		return x.AddedKafkaAcls
+	}
+	return nil
+}
+
+func (x *AlterAccessRequest) GetRemovedKafkaAcls() []*KafkaAcl {
+	if x != nil {
+		return x.RemovedKafkaAcls
+	}
+	return nil
+}
+
+type UserChange struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Verifiers         []*ScramVerifier       `protobuf:"bytes,2,rep,name=verifiers,proto3" json:"verifiers,omitempty"`
+	RemovedMechanisms []ScramMechanism       `protobuf:"varint,3,rep,packed,name=removed_mechanisms,json=removedMechanisms,proto3,enum=taffrail.v1.ScramMechanism" json:"removed_mechanisms,omitempty"`
+	MustBeNew         bool                   `protobuf:"varint,4,opt,name=must_be_new,json=mustBeNew,proto3" json:"must_be_new,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *UserChange) Reset() {
+	*x = UserChange{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserChange) ProtoMessage() {}
+
+func (x *UserChange) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserChange.ProtoReflect.Descriptor instead.
+func (*UserChange) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
+}
+
+func (x *UserChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UserChange) GetVerifiers() []*ScramVerifier {
+	if x != nil {
+		return x.Verifiers
+	}
+	return nil
+}
+
+func (x *UserChange) GetRemovedMechanisms() []ScramMechanism {
+	if x != nil {
+		return x.RemovedMechanisms
+	}
+	return nil
+}
+
+func (x *UserChange) GetMustBeNew() bool {
+	if x != nil {
+		return x.MustBeNew
+	}
+	return false
+}
+
+type ScramVerifier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Mechanism     ScramMechanism         `protobuf:"varint,1,opt,name=mechanism,proto3,enum=taffrail.v1.ScramMechanism" json:"mechanism,omitempty"`
+	Iterations    int32                  `protobuf:"varint,2,opt,name=iterations,proto3" json:"iterations,omitempty"`
+	Salt          []byte                 `protobuf:"bytes,3,opt,name=salt,proto3" json:"salt,omitempty"`
+	StoredKey     []byte                 `protobuf:"bytes,4,opt,name=stored_key,json=storedKey,proto3" json:"stored_key,omitempty"`
+	ServerKey     []byte                 `protobuf:"bytes,5,opt,name=server_key,json=serverKey,proto3" json:"server_key,omitempty"`
+	Secret        []byte                 `protobuf:"bytes,6,opt,name=secret,proto3" json:"secret,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ScramVerifier) Reset() {
+	*x = ScramVerifier{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ScramVerifier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ScramVerifier) ProtoMessage() {}
+
+func (x *ScramVerifier) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ScramVerifier.ProtoReflect.Descriptor instead.
+func (*ScramVerifier) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
+}
+
+func (x *ScramVerifier) GetMechanism() ScramMechanism {
+	if x != nil {
+		return x.Mechanism
+	}
+	return ScramMechanism_SCRAM_MECHANISM_UNSPECIFIED
+}
+
+func (x *ScramVerifier) GetIterations() int32 {
+	if x != nil {
+		return x.Iterations
+	}
+	return 0
+}
+
+func (x *ScramVerifier) GetSalt() []byte {
+	if x != nil {
+		return x.Salt
+	}
+	return nil
+}
+
+func (x *ScramVerifier) GetStoredKey() []byte {
+	if x != nil {
+		return x.StoredKey
+	}
+	return nil
+}
+
+func (x *ScramVerifier) GetServerKey() []byte {
+	if x != nil {
+		return x.ServerKey
+	}
+	return nil
+}
+
+func (x *ScramVerifier) GetSecret() []byte {
+	if x != nil {
+		return x.Secret
+	}
+	return nil
+}
+
+type KafkaAcl struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Principal     *AclName               `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
+	ResourceType  string                 `protobuf:"bytes,2,opt,name=resource_type,json=resourceType,proto3" json:"resource_type,omitempty"`
+	ResourceName  *AclName               `protobuf:"bytes,3,opt,name=resource_name,json=resourceName,proto3" json:"resource_name,omitempty"`
+	Operation     string                 `protobuf:"bytes,4,opt,name=operation,proto3" json:"operation,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KafkaAcl) Reset() {
+	*x = KafkaAcl{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KafkaAcl) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KafkaAcl) ProtoMessage() {}
+
+func (x *KafkaAcl) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KafkaAcl.ProtoReflect.Descriptor instead.
+func (*KafkaAcl) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{86}
+}
+
+func (x *KafkaAcl) GetPrincipal() *AclName {
+	if x != nil {
+		return x.Principal
+	}
+	return nil
+}
+
+func (x *KafkaAcl) GetResourceType() string {
+	if x != nil {
+		return x.ResourceType
+	}
+	return ""
+}
+
+func (x *KafkaAcl) GetResourceName() *AclName {
+	if x != nil {
+		return x.ResourceName
+	}
+	return nil
+}
+
+func (x *KafkaAcl) GetOperation() string {
+	if x != nil {
+		return x.Operation
+	}
+	return ""
+}
+
 type AlterAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Changed       bool                   `protobuf:"varint,1,opt,name=changed,proto3" json:"changed,omitempty"`
@@ -6287,7 +6591,7 @@ type AlterAccessResponse struct {
 
 func (x *AlterAccessResponse) Reset() {
 	*x = AlterAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6299,7 +6603,7 @@ func (x *AlterAccessResponse) String() string {
 func (*AlterAccessResponse) ProtoMessage() {}
 
 func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[84]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6312,7 +6616,7 @@ func (x *AlterAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AlterAccessResponse.ProtoReflect.Descriptor instead.
 func (*AlterAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{84}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{87}
 }
 
 func (x *AlterAccessResponse) GetChanged() bool {
@@ -6323,14 +6627,15 @@ func (x *AlterAccessResponse) GetChanged() bool {
 }
 
 type DescribeAccessRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	SeparateKafkaAcls bool                   `protobuf:"varint,1,opt,name=separate_kafka_acls,json=separateKafkaAcls,proto3" json:"separate_kafka_acls,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *DescribeAccessRequest) Reset() {
 	*x = DescribeAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6342,7 +6647,7 @@ func (x *DescribeAccessRequest) String() string {
 func (*DescribeAccessRequest) ProtoMessage() {}
 
 func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[85]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6355,20 +6660,29 @@ func (x *DescribeAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessRequest.ProtoReflect.Descriptor instead.
 func (*DescribeAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{85}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{88}
+}
+
+func (x *DescribeAccessRequest) GetSeparateKafkaAcls() bool {
+	if x != nil {
+		return x.SeparateKafkaAcls
+	}
+	return false
 }
 
 type DescribeAccessResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Rules         []*AclRule             `protobuf:"bytes,1,rep,name=rules,proto3" json:"rules,omitempty"`
 	Quotas        []*PrincipalQuota      `protobuf:"bytes,2,rep,name=quotas,proto3" json:"quotas,omitempty"`
+	Users         []*UserDescription     `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
+	KafkaAcls     []*KafkaAcl            `protobuf:"bytes,4,rep,name=kafka_acls,json=kafkaAcls,proto3" json:"kafka_acls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *DescribeAccessResponse) Reset() {
 	*x = DescribeAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6380,7 +6694,7 @@ func (x *DescribeAccessResponse) String() string {
 func (*DescribeAccessResponse) ProtoMessage() {}
 
 func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[86]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6393,7 +6707,7 @@ func (x *DescribeAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeAccessResponse.ProtoReflect.Descriptor instead.
 func (*DescribeAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{86}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{89}
 }
 
 func (x *DescribeAccessResponse) GetRules() []*AclRule {
@@ -6410,6 +6724,124 @@ func (x *DescribeAccessResponse) GetQuotas() []*PrincipalQuota {
 	return nil
 }
 
+func (x *DescribeAccessResponse) GetUsers() []*UserDescription {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *DescribeAccessResponse) GetKafkaAcls() []*KafkaAcl {
+	if x != nil {
+		return x.KafkaAcls
+	}
+	return nil
+}
+
+type UserDescription struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Mechanisms    []*UserMechanism       `protobuf:"bytes,2,rep,name=mechanisms,proto3" json:"mechanisms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserDescription) Reset() {
+	*x = UserDescription{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserDescription) ProtoMessage() {}
+
+func (x *UserDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserDescription.ProtoReflect.Descriptor instead.
+func (*UserDescription) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{90}
+}
+
+func (x *UserDescription) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *UserDescription) GetMechanisms() []*UserMechanism {
+	if x != nil {
+		return x.Mechanisms
+	}
+	return nil
+}
+
+type UserMechanism struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Mechanism     ScramMechanism         `protobuf:"varint,1,opt,name=mechanism,proto3,enum=taffrail.v1.ScramMechanism" json:"mechanism,omitempty"`
+	Iterations    int32                  `protobuf:"varint,2,opt,name=iterations,proto3" json:"iterations,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UserMechanism) Reset() {
+	*x = UserMechanism{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UserMechanism) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UserMechanism) ProtoMessage() {}
+
+func (x *UserMechanism) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UserMechanism.ProtoReflect.Descriptor instead.
+func (*UserMechanism) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{91}
+}
+
+func (x *UserMechanism) GetMechanism() ScramMechanism {
+	if x != nil {
+		return x.Mechanism
+	}
+	return ScramMechanism_SCRAM_MECHANISM_UNSPECIFIED
+}
+
+func (x *UserMechanism) GetIterations() int32 {
+	if x != nil {
+		return x.Iterations
+	}
+	return 0
+}
+
 type CheckAccessRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Principal     string                 `protobuf:"bytes,1,opt,name=principal,proto3" json:"principal,omitempty"`
@@ -6422,7 +6854,7 @@ type CheckAccessRequest struct {
 
 func (x *CheckAccessRequest) Reset() {
 	*x = CheckAccessRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6434,7 +6866,7 @@ func (x *CheckAccessRequest) String() string {
 func (*CheckAccessRequest) ProtoMessage() {}
 
 func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[87]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6447,7 +6879,7 @@ func (x *CheckAccessRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessRequest.ProtoReflect.Descriptor instead.
 func (*CheckAccessRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{87}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{92}
 }
 
 func (x *CheckAccessRequest) GetPrincipal() string {
@@ -6489,7 +6921,7 @@ type CheckAccessResponse struct {
 
 func (x *CheckAccessResponse) Reset() {
 	*x = CheckAccessResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6501,7 +6933,7 @@ func (x *CheckAccessResponse) String() string {
 func (*CheckAccessResponse) ProtoMessage() {}
 
 func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[88]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6514,7 +6946,7 @@ func (x *CheckAccessResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckAccessResponse.ProtoReflect.Descriptor instead.
 func (*CheckAccessResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{88}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{93}
 }
 
 func (x *CheckAccessResponse) GetAllowed() bool {
@@ -6546,7 +6978,7 @@ type DescribeCallerRequest struct {
 
 func (x *DescribeCallerRequest) Reset() {
 	*x = DescribeCallerRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[94]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6558,7 +6990,7 @@ func (x *DescribeCallerRequest) String() string {
 func (*DescribeCallerRequest) ProtoMessage() {}
 
 func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[89]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[94]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6571,7 +7003,7 @@ func (x *DescribeCallerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerRequest.ProtoReflect.Descriptor instead.
 func (*DescribeCallerRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{89}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{94}
 }
 
 type DescribeCallerResponse struct {
@@ -6586,7 +7018,7 @@ type DescribeCallerResponse struct {
 
 func (x *DescribeCallerResponse) Reset() {
 	*x = DescribeCallerResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[95]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6598,7 +7030,7 @@ func (x *DescribeCallerResponse) String() string {
 func (*DescribeCallerResponse) ProtoMessage() {}
 
 func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[90]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[95]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6611,7 +7043,7 @@ func (x *DescribeCallerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeCallerResponse.ProtoReflect.Descriptor instead.
 func (*DescribeCallerResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{90}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{95}
 }
 
 func (x *DescribeCallerResponse) GetPrincipal() string {
@@ -6655,7 +7087,7 @@ type PartitionTier struct {
 
 func (x *PartitionTier) Reset() {
 	*x = PartitionTier{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[96]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6667,7 +7099,7 @@ func (x *PartitionTier) String() string {
 func (*PartitionTier) ProtoMessage() {}
 
 func (x *PartitionTier) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[91]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[96]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6680,7 +7112,7 @@ func (x *PartitionTier) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionTier.ProtoReflect.Descriptor instead.
 func (*PartitionTier) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{91}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{96}
 }
 
 func (x *PartitionTier) GetLocalStartOffset() int64 {
@@ -6733,7 +7165,7 @@ type RestoreTopicRequest struct {
 
 func (x *RestoreTopicRequest) Reset() {
 	*x = RestoreTopicRequest{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[97]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6745,7 +7177,7 @@ func (x *RestoreTopicRequest) String() string {
 func (*RestoreTopicRequest) ProtoMessage() {}
 
 func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[92]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[97]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6758,7 +7190,7 @@ func (x *RestoreTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicRequest.ProtoReflect.Descriptor instead.
 func (*RestoreTopicRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{92}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{97}
 }
 
 func (x *RestoreTopicRequest) GetTopic() string {
@@ -6826,7 +7258,7 @@ type RestoreTopicResponse struct {
 
 func (x *RestoreTopicResponse) Reset() {
 	*x = RestoreTopicResponse{}
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[98]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6838,7 +7270,7 @@ func (x *RestoreTopicResponse) String() string {
 func (*RestoreTopicResponse) ProtoMessage() {}
 
 func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_admin_service_proto_msgTypes[93]
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[98]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6851,7 +7283,7 @@ func (x *RestoreTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreTopicResponse.ProtoReflect.Descriptor instead.
 func (*RestoreTopicResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{93}
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{98}
 }
 
 func (x *RestoreTopicResponse) GetTopic() *TopicDescription {
@@ -7185,10 +7617,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\x12\x16\n" +
 	"\x06source\x18\x03 \x01(\tR\x06source\x12$\n" +
-	"\rdocumentation\x18\x04 \x01(\tR\rdocumentation\"Y\n" +
+	"\rdocumentation\x18\x04 \x01(\tR\rdocumentation\"m\n" +
 	"\x0eBrokerEndpoint\x12-\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x19.taffrail.v1.EndpointKindR\x04kind\x12\x18\n" +
-	"\aaddress\x18\x02 \x01(\tR\aaddress\"\xa7\x02\n" +
+	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xa7\x02\n" +
 	"\x14DirectoryDescription\x12!\n" +
 	"\fdirectory_id\x18\x01 \x01(\tR\vdirectoryId\x12\x12\n" +
 	"\x04path\x18\x02 \x01(\tR\x04path\x121\n" +
@@ -7394,19 +7827,58 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\tprincipal\x18\x01 \x01(\v2\x14.taffrail.v1.AclNameR\tprincipal\x12-\n" +
 	"\x13bytes_in_per_second\x18\x02 \x01(\x03R\x10bytesInPerSecond\x12/\n" +
 	"\x14bytes_out_per_second\x18\x03 \x01(\x03R\x11bytesOutPerSecond\x12.\n" +
-	"\x13requests_per_second\x18\x04 \x01(\x03R\x11requestsPerSecond\"\xe0\x01\n" +
+	"\x13requests_per_second\x18\x04 \x01(\x03R\x11requestsPerSecond\"\x95\x03\n" +
 	"\x12AlterAccessRequest\x125\n" +
 	"\vadded_rules\x18\x01 \x03(\v2\x14.taffrail.v1.AclRuleR\n" +
 	"addedRules\x129\n" +
 	"\rremoved_rules\x18\x02 \x03(\v2\x14.taffrail.v1.AclRuleR\fremovedRules\x123\n" +
 	"\x06quotas\x18\x03 \x03(\v2\x1b.taffrail.v1.PrincipalQuotaR\x06quotas\x12#\n" +
-	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"/\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\x12-\n" +
+	"\x05users\x18\x05 \x03(\v2\x17.taffrail.v1.UserChangeR\x05users\x12?\n" +
+	"\x10added_kafka_acls\x18\x06 \x03(\v2\x15.taffrail.v1.KafkaAclR\x0eaddedKafkaAcls\x12C\n" +
+	"\x12removed_kafka_acls\x18\a \x03(\v2\x15.taffrail.v1.KafkaAclR\x10removedKafkaAcls\"\xc6\x01\n" +
+	"\n" +
+	"UserChange\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x128\n" +
+	"\tverifiers\x18\x02 \x03(\v2\x1a.taffrail.v1.ScramVerifierR\tverifiers\x12J\n" +
+	"\x12removed_mechanisms\x18\x03 \x03(\x0e2\x1b.taffrail.v1.ScramMechanismR\x11removedMechanisms\x12\x1e\n" +
+	"\vmust_be_new\x18\x04 \x01(\bR\tmustBeNew\"\xd4\x01\n" +
+	"\rScramVerifier\x129\n" +
+	"\tmechanism\x18\x01 \x01(\x0e2\x1b.taffrail.v1.ScramMechanismR\tmechanism\x12\x1e\n" +
+	"\n" +
+	"iterations\x18\x02 \x01(\x05R\n" +
+	"iterations\x12\x12\n" +
+	"\x04salt\x18\x03 \x01(\fR\x04salt\x12\x1d\n" +
+	"\n" +
+	"stored_key\x18\x04 \x01(\fR\tstoredKey\x12\x1d\n" +
+	"\n" +
+	"server_key\x18\x05 \x01(\fR\tserverKey\x12\x16\n" +
+	"\x06secret\x18\x06 \x01(\fR\x06secret\"\xbc\x01\n" +
+	"\bKafkaAcl\x122\n" +
+	"\tprincipal\x18\x01 \x01(\v2\x14.taffrail.v1.AclNameR\tprincipal\x12#\n" +
+	"\rresource_type\x18\x02 \x01(\tR\fresourceType\x129\n" +
+	"\rresource_name\x18\x03 \x01(\v2\x14.taffrail.v1.AclNameR\fresourceName\x12\x1c\n" +
+	"\toperation\x18\x04 \x01(\tR\toperation\"/\n" +
 	"\x13AlterAccessResponse\x12\x18\n" +
-	"\achanged\x18\x01 \x01(\bR\achanged\"\x17\n" +
-	"\x15DescribeAccessRequest\"y\n" +
+	"\achanged\x18\x01 \x01(\bR\achanged\"G\n" +
+	"\x15DescribeAccessRequest\x12.\n" +
+	"\x13separate_kafka_acls\x18\x01 \x01(\bR\x11separateKafkaAcls\"\xe3\x01\n" +
 	"\x16DescribeAccessResponse\x12*\n" +
 	"\x05rules\x18\x01 \x03(\v2\x14.taffrail.v1.AclRuleR\x05rules\x123\n" +
-	"\x06quotas\x18\x02 \x03(\v2\x1b.taffrail.v1.PrincipalQuotaR\x06quotas\"\xd3\x01\n" +
+	"\x06quotas\x18\x02 \x03(\v2\x1b.taffrail.v1.PrincipalQuotaR\x06quotas\x122\n" +
+	"\x05users\x18\x03 \x03(\v2\x1c.taffrail.v1.UserDescriptionR\x05users\x124\n" +
+	"\n" +
+	"kafka_acls\x18\x04 \x03(\v2\x15.taffrail.v1.KafkaAclR\tkafkaAcls\"a\n" +
+	"\x0fUserDescription\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12:\n" +
+	"\n" +
+	"mechanisms\x18\x02 \x03(\v2\x1a.taffrail.v1.UserMechanismR\n" +
+	"mechanisms\"j\n" +
+	"\rUserMechanism\x129\n" +
+	"\tmechanism\x18\x01 \x01(\x0e2\x1b.taffrail.v1.ScramMechanismR\tmechanism\x12\x1e\n" +
+	"\n" +
+	"iterations\x18\x02 \x01(\x05R\n" +
+	"iterations\"\xd3\x01\n" +
 	"\x12CheckAccessRequest\x12\x1c\n" +
 	"\tprincipal\x18\x01 \x01(\tR\tprincipal\x127\n" +
 	"\toperation\x18\x02 \x01(\x0e2\x19.taffrail.v1.AclOperationR\toperation\x12A\n" +
@@ -7472,13 +7944,14 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x17QUORUM_ROLE_UNSPECIFIED\x10\x00\x12\x16\n" +
 	"\x12QUORUM_ROLE_LEADER\x10\x01\x12\x18\n" +
 	"\x14QUORUM_ROLE_FOLLOWER\x10\x02\x12\x16\n" +
-	"\x12QUORUM_ROLE_STAGED\x10\x03*\x8d\x01\n" +
+	"\x12QUORUM_ROLE_STAGED\x10\x03*\xaf\x01\n" +
 	"\fEndpointKind\x12\x1d\n" +
 	"\x19ENDPOINT_KIND_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11ENDPOINT_KIND_API\x10\x01\x12\x16\n" +
 	"\x12ENDPOINT_KIND_RAFT\x10\x02\x12\x16\n" +
 	"\x12ENDPOINT_KIND_HTTP\x10\x03\x12\x17\n" +
-	"\x13ENDPOINT_KIND_KAFKA\x10\x04*\x89\x01\n" +
+	"\x13ENDPOINT_KIND_KAFKA\x10\x04\x12 \n" +
+	"\x1cENDPOINT_KIND_KAFKA_LISTENER\x10\x05*\x89\x01\n" +
 	"\x0eDirectoryState\x12\x1f\n" +
 	"\x1bDIRECTORY_STATE_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16DIRECTORY_STATE_ONLINE\x10\x01\x12\x1b\n" +
@@ -7515,7 +7988,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x1dACL_RESOURCE_KIND_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_TOPIC\x10\x01\x12\x1b\n" +
 	"\x17ACL_RESOURCE_KIND_GROUP\x10\x02\x12\x1d\n" +
-	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x032\xa3\x14\n" +
+	"\x19ACL_RESOURCE_KIND_CLUSTER\x10\x03*k\n" +
+	"\x0eScramMechanism\x12\x1f\n" +
+	"\x1bSCRAM_MECHANISM_UNSPECIFIED\x10\x00\x12\x1b\n" +
+	"\x17SCRAM_MECHANISM_SHA_256\x10\x01\x12\x1b\n" +
+	"\x17SCRAM_MECHANISM_SHA_512\x10\x022\xa3\x14\n" +
 	"\fAdminService\x12P\n" +
 	"\vCreateTopic\x12\x1f.taffrail.v1.CreateTopicRequest\x1a .taffrail.v1.CreateTopicResponse\x12P\n" +
 	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12S\n" +
@@ -7561,8 +8038,8 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 	return file_taffrail_v1_admin_service_proto_rawDescData
 }
 
-var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 11)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 97)
+var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -7575,277 +8052,295 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(LossCause)(0),                               // 8: taffrail.v1.LossCause
 	(AclOperation)(0),                            // 9: taffrail.v1.AclOperation
 	(AclResourceKind)(0),                         // 10: taffrail.v1.AclResourceKind
-	(*CreateTopicRequest)(nil),                   // 11: taffrail.v1.CreateTopicRequest
-	(*ReplicaAssignment)(nil),                    // 12: taffrail.v1.ReplicaAssignment
-	(*CreateTopicResponse)(nil),                  // 13: taffrail.v1.CreateTopicResponse
-	(*DeleteTopicRequest)(nil),                   // 14: taffrail.v1.DeleteTopicRequest
-	(*DeleteTopicResponse)(nil),                  // 15: taffrail.v1.DeleteTopicResponse
-	(*ListTopicsRequest)(nil),                    // 16: taffrail.v1.ListTopicsRequest
-	(*ListTopicsResponse)(nil),                   // 17: taffrail.v1.ListTopicsResponse
-	(*TopicSummary)(nil),                         // 18: taffrail.v1.TopicSummary
-	(*TopicStatistics)(nil),                      // 19: taffrail.v1.TopicStatistics
-	(*DescribeTopicRequest)(nil),                 // 20: taffrail.v1.DescribeTopicRequest
-	(*DescribeTopicResponse)(nil),                // 21: taffrail.v1.DescribeTopicResponse
-	(*TopicDescription)(nil),                     // 22: taffrail.v1.TopicDescription
-	(*ConfigEntry)(nil),                          // 23: taffrail.v1.ConfigEntry
-	(*PartitionDescription)(nil),                 // 24: taffrail.v1.PartitionDescription
-	(*PartitionOffsets)(nil),                     // 25: taffrail.v1.PartitionOffsets
-	(*ReplicaDescription)(nil),                   // 26: taffrail.v1.ReplicaDescription
-	(*ReplicaProgress)(nil),                      // 27: taffrail.v1.ReplicaProgress
-	(*AlterTopicConfigRequest)(nil),              // 28: taffrail.v1.AlterTopicConfigRequest
-	(*AlterTopicConfigResponse)(nil),             // 29: taffrail.v1.AlterTopicConfigResponse
-	(*CreatePartitionsRequest)(nil),              // 30: taffrail.v1.CreatePartitionsRequest
-	(*CreatePartitionsResponse)(nil),             // 31: taffrail.v1.CreatePartitionsResponse
-	(*PartitionRef)(nil),                         // 32: taffrail.v1.PartitionRef
-	(*DeleteRecordsRequest)(nil),                 // 33: taffrail.v1.DeleteRecordsRequest
-	(*DeleteRecordsTarget)(nil),                  // 34: taffrail.v1.DeleteRecordsTarget
-	(*DeleteRecordsResponse)(nil),                // 35: taffrail.v1.DeleteRecordsResponse
-	(*DeleteRecordsResult)(nil),                  // 36: taffrail.v1.DeleteRecordsResult
-	(*DescribeClusterRequest)(nil),               // 37: taffrail.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil),              // 38: taffrail.v1.DescribeClusterResponse
-	(*HealthVerdict)(nil),                        // 39: taffrail.v1.HealthVerdict
-	(*HealthProblem)(nil),                        // 40: taffrail.v1.HealthProblem
-	(*BrokerSummary)(nil),                        // 41: taffrail.v1.BrokerSummary
-	(*ClusterHealth)(nil),                        // 42: taffrail.v1.ClusterHealth
-	(*DescribeQuorumRequest)(nil),                // 43: taffrail.v1.DescribeQuorumRequest
-	(*DescribeQuorumResponse)(nil),               // 44: taffrail.v1.DescribeQuorumResponse
-	(*SharedNodeId)(nil),                         // 45: taffrail.v1.SharedNodeId
-	(*QuorumPeer)(nil),                           // 46: taffrail.v1.QuorumPeer
-	(*DescribeBrokerRequest)(nil),                // 47: taffrail.v1.DescribeBrokerRequest
-	(*DescribeBrokerResponse)(nil),               // 48: taffrail.v1.DescribeBrokerResponse
-	(*BrokerDescription)(nil),                    // 49: taffrail.v1.BrokerDescription
-	(*BrokerSetting)(nil),                        // 50: taffrail.v1.BrokerSetting
-	(*BrokerEndpoint)(nil),                       // 51: taffrail.v1.BrokerEndpoint
-	(*DirectoryDescription)(nil),                 // 52: taffrail.v1.DirectoryDescription
-	(*WatchClusterRequest)(nil),                  // 53: taffrail.v1.WatchClusterRequest
-	(*WatchClusterResponse)(nil),                 // 54: taffrail.v1.WatchClusterResponse
-	(*ClusterEvent)(nil),                         // 55: taffrail.v1.ClusterEvent
-	(*PartitionEvent)(nil),                       // 56: taffrail.v1.PartitionEvent
-	(*ControllerEvent)(nil),                      // 57: taffrail.v1.ControllerEvent
-	(*ReassignPartitionsRequest)(nil),            // 58: taffrail.v1.ReassignPartitionsRequest
-	(*PartitionReassignment)(nil),                // 59: taffrail.v1.PartitionReassignment
-	(*CancelReassignment)(nil),                   // 60: taffrail.v1.CancelReassignment
-	(*ReassignPartitionsResponse)(nil),           // 61: taffrail.v1.ReassignPartitionsResponse
-	(*ReassignmentResult)(nil),                   // 62: taffrail.v1.ReassignmentResult
-	(*PlanReassignmentRequest)(nil),              // 63: taffrail.v1.PlanReassignmentRequest
-	(*PlanReassignmentResponse)(nil),             // 64: taffrail.v1.PlanReassignmentResponse
-	(*BrokerBytes)(nil),                          // 65: taffrail.v1.BrokerBytes
-	(*ListReassignmentsRequest)(nil),             // 66: taffrail.v1.ListReassignmentsRequest
-	(*ListReassignmentsResponse)(nil),            // 67: taffrail.v1.ListReassignmentsResponse
-	(*ReassignmentStatus)(nil),                   // 68: taffrail.v1.ReassignmentStatus
-	(*ElectLeadersRequest)(nil),                  // 69: taffrail.v1.ElectLeadersRequest
-	(*ElectLeadersResponse)(nil),                 // 70: taffrail.v1.ElectLeadersResponse
-	(*ElectLeadersResult)(nil),                   // 71: taffrail.v1.ElectLeadersResult
-	(*AcceptLossRequest)(nil),                    // 72: taffrail.v1.AcceptLossRequest
-	(*AcceptLossResponse)(nil),                   // 73: taffrail.v1.AcceptLossResponse
-	(*AcceptLossResult)(nil),                     // 74: taffrail.v1.AcceptLossResult
-	(*LostRange)(nil),                            // 75: taffrail.v1.LostRange
-	(*DecommissionBrokerRequest)(nil),            // 76: taffrail.v1.DecommissionBrokerRequest
-	(*DecommissionBrokerResponse)(nil),           // 77: taffrail.v1.DecommissionBrokerResponse
-	(*UnregisterBrokerRequest)(nil),              // 78: taffrail.v1.UnregisterBrokerRequest
-	(*UnregisterBrokerResponse)(nil),             // 79: taffrail.v1.UnregisterBrokerResponse
-	(*ReplaceDiskRequest)(nil),                   // 80: taffrail.v1.ReplaceDiskRequest
-	(*ReplaceDiskResponse)(nil),                  // 81: taffrail.v1.ReplaceDiskResponse
-	(*AddControllerRequest)(nil),                 // 82: taffrail.v1.AddControllerRequest
-	(*ControllerRef)(nil),                        // 83: taffrail.v1.ControllerRef
-	(*AddControllerResponse)(nil),                // 84: taffrail.v1.AddControllerResponse
-	(*RemoveControllerRequest)(nil),              // 85: taffrail.v1.RemoveControllerRequest
-	(*RemoveControllerResponse)(nil),             // 86: taffrail.v1.RemoveControllerResponse
-	(*TransferControllerLeadershipRequest)(nil),  // 87: taffrail.v1.TransferControllerLeadershipRequest
-	(*TransferControllerLeadershipResponse)(nil), // 88: taffrail.v1.TransferControllerLeadershipResponse
-	(*FinalizeFeatureLevelRequest)(nil),          // 89: taffrail.v1.FinalizeFeatureLevelRequest
-	(*FinalizeFeatureLevelResponse)(nil),         // 90: taffrail.v1.FinalizeFeatureLevelResponse
-	(*AclRule)(nil),                              // 91: taffrail.v1.AclRule
-	(*AclName)(nil),                              // 92: taffrail.v1.AclName
-	(*PrincipalQuota)(nil),                       // 93: taffrail.v1.PrincipalQuota
-	(*AlterAccessRequest)(nil),                   // 94: taffrail.v1.AlterAccessRequest
-	(*AlterAccessResponse)(nil),                  // 95: taffrail.v1.AlterAccessResponse
-	(*DescribeAccessRequest)(nil),                // 96: taffrail.v1.DescribeAccessRequest
-	(*DescribeAccessResponse)(nil),               // 97: taffrail.v1.DescribeAccessResponse
-	(*CheckAccessRequest)(nil),                   // 98: taffrail.v1.CheckAccessRequest
-	(*CheckAccessResponse)(nil),                  // 99: taffrail.v1.CheckAccessResponse
-	(*DescribeCallerRequest)(nil),                // 100: taffrail.v1.DescribeCallerRequest
-	(*DescribeCallerResponse)(nil),               // 101: taffrail.v1.DescribeCallerResponse
-	(*PartitionTier)(nil),                        // 102: taffrail.v1.PartitionTier
-	(*RestoreTopicRequest)(nil),                  // 103: taffrail.v1.RestoreTopicRequest
-	(*RestoreTopicResponse)(nil),                 // 104: taffrail.v1.RestoreTopicResponse
-	nil,                                          // 105: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 106: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	nil,                                          // 107: taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	(*durationpb.Duration)(nil),                  // 108: google.protobuf.Duration
-	(Partitioner)(0),                             // 109: taffrail.v1.Partitioner
-	(*status.Status)(nil),                        // 110: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 111: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 112: google.protobuf.Timestamp
+	(ScramMechanism)(0),                          // 11: taffrail.v1.ScramMechanism
+	(*CreateTopicRequest)(nil),                   // 12: taffrail.v1.CreateTopicRequest
+	(*ReplicaAssignment)(nil),                    // 13: taffrail.v1.ReplicaAssignment
+	(*CreateTopicResponse)(nil),                  // 14: taffrail.v1.CreateTopicResponse
+	(*DeleteTopicRequest)(nil),                   // 15: taffrail.v1.DeleteTopicRequest
+	(*DeleteTopicResponse)(nil),                  // 16: taffrail.v1.DeleteTopicResponse
+	(*ListTopicsRequest)(nil),                    // 17: taffrail.v1.ListTopicsRequest
+	(*ListTopicsResponse)(nil),                   // 18: taffrail.v1.ListTopicsResponse
+	(*TopicSummary)(nil),                         // 19: taffrail.v1.TopicSummary
+	(*TopicStatistics)(nil),                      // 20: taffrail.v1.TopicStatistics
+	(*DescribeTopicRequest)(nil),                 // 21: taffrail.v1.DescribeTopicRequest
+	(*DescribeTopicResponse)(nil),                // 22: taffrail.v1.DescribeTopicResponse
+	(*TopicDescription)(nil),                     // 23: taffrail.v1.TopicDescription
+	(*ConfigEntry)(nil),                          // 24: taffrail.v1.ConfigEntry
+	(*PartitionDescription)(nil),                 // 25: taffrail.v1.PartitionDescription
+	(*PartitionOffsets)(nil),                     // 26: taffrail.v1.PartitionOffsets
+	(*ReplicaDescription)(nil),                   // 27: taffrail.v1.ReplicaDescription
+	(*ReplicaProgress)(nil),                      // 28: taffrail.v1.ReplicaProgress
+	(*AlterTopicConfigRequest)(nil),              // 29: taffrail.v1.AlterTopicConfigRequest
+	(*AlterTopicConfigResponse)(nil),             // 30: taffrail.v1.AlterTopicConfigResponse
+	(*CreatePartitionsRequest)(nil),              // 31: taffrail.v1.CreatePartitionsRequest
+	(*CreatePartitionsResponse)(nil),             // 32: taffrail.v1.CreatePartitionsResponse
+	(*PartitionRef)(nil),                         // 33: taffrail.v1.PartitionRef
+	(*DeleteRecordsRequest)(nil),                 // 34: taffrail.v1.DeleteRecordsRequest
+	(*DeleteRecordsTarget)(nil),                  // 35: taffrail.v1.DeleteRecordsTarget
+	(*DeleteRecordsResponse)(nil),                // 36: taffrail.v1.DeleteRecordsResponse
+	(*DeleteRecordsResult)(nil),                  // 37: taffrail.v1.DeleteRecordsResult
+	(*DescribeClusterRequest)(nil),               // 38: taffrail.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil),              // 39: taffrail.v1.DescribeClusterResponse
+	(*HealthVerdict)(nil),                        // 40: taffrail.v1.HealthVerdict
+	(*HealthProblem)(nil),                        // 41: taffrail.v1.HealthProblem
+	(*BrokerSummary)(nil),                        // 42: taffrail.v1.BrokerSummary
+	(*ClusterHealth)(nil),                        // 43: taffrail.v1.ClusterHealth
+	(*DescribeQuorumRequest)(nil),                // 44: taffrail.v1.DescribeQuorumRequest
+	(*DescribeQuorumResponse)(nil),               // 45: taffrail.v1.DescribeQuorumResponse
+	(*SharedNodeId)(nil),                         // 46: taffrail.v1.SharedNodeId
+	(*QuorumPeer)(nil),                           // 47: taffrail.v1.QuorumPeer
+	(*DescribeBrokerRequest)(nil),                // 48: taffrail.v1.DescribeBrokerRequest
+	(*DescribeBrokerResponse)(nil),               // 49: taffrail.v1.DescribeBrokerResponse
+	(*BrokerDescription)(nil),                    // 50: taffrail.v1.BrokerDescription
+	(*BrokerSetting)(nil),                        // 51: taffrail.v1.BrokerSetting
+	(*BrokerEndpoint)(nil),                       // 52: taffrail.v1.BrokerEndpoint
+	(*DirectoryDescription)(nil),                 // 53: taffrail.v1.DirectoryDescription
+	(*WatchClusterRequest)(nil),                  // 54: taffrail.v1.WatchClusterRequest
+	(*WatchClusterResponse)(nil),                 // 55: taffrail.v1.WatchClusterResponse
+	(*ClusterEvent)(nil),                         // 56: taffrail.v1.ClusterEvent
+	(*PartitionEvent)(nil),                       // 57: taffrail.v1.PartitionEvent
+	(*ControllerEvent)(nil),                      // 58: taffrail.v1.ControllerEvent
+	(*ReassignPartitionsRequest)(nil),            // 59: taffrail.v1.ReassignPartitionsRequest
+	(*PartitionReassignment)(nil),                // 60: taffrail.v1.PartitionReassignment
+	(*CancelReassignment)(nil),                   // 61: taffrail.v1.CancelReassignment
+	(*ReassignPartitionsResponse)(nil),           // 62: taffrail.v1.ReassignPartitionsResponse
+	(*ReassignmentResult)(nil),                   // 63: taffrail.v1.ReassignmentResult
+	(*PlanReassignmentRequest)(nil),              // 64: taffrail.v1.PlanReassignmentRequest
+	(*PlanReassignmentResponse)(nil),             // 65: taffrail.v1.PlanReassignmentResponse
+	(*BrokerBytes)(nil),                          // 66: taffrail.v1.BrokerBytes
+	(*ListReassignmentsRequest)(nil),             // 67: taffrail.v1.ListReassignmentsRequest
+	(*ListReassignmentsResponse)(nil),            // 68: taffrail.v1.ListReassignmentsResponse
+	(*ReassignmentStatus)(nil),                   // 69: taffrail.v1.ReassignmentStatus
+	(*ElectLeadersRequest)(nil),                  // 70: taffrail.v1.ElectLeadersRequest
+	(*ElectLeadersResponse)(nil),                 // 71: taffrail.v1.ElectLeadersResponse
+	(*ElectLeadersResult)(nil),                   // 72: taffrail.v1.ElectLeadersResult
+	(*AcceptLossRequest)(nil),                    // 73: taffrail.v1.AcceptLossRequest
+	(*AcceptLossResponse)(nil),                   // 74: taffrail.v1.AcceptLossResponse
+	(*AcceptLossResult)(nil),                     // 75: taffrail.v1.AcceptLossResult
+	(*LostRange)(nil),                            // 76: taffrail.v1.LostRange
+	(*DecommissionBrokerRequest)(nil),            // 77: taffrail.v1.DecommissionBrokerRequest
+	(*DecommissionBrokerResponse)(nil),           // 78: taffrail.v1.DecommissionBrokerResponse
+	(*UnregisterBrokerRequest)(nil),              // 79: taffrail.v1.UnregisterBrokerRequest
+	(*UnregisterBrokerResponse)(nil),             // 80: taffrail.v1.UnregisterBrokerResponse
+	(*ReplaceDiskRequest)(nil),                   // 81: taffrail.v1.ReplaceDiskRequest
+	(*ReplaceDiskResponse)(nil),                  // 82: taffrail.v1.ReplaceDiskResponse
+	(*AddControllerRequest)(nil),                 // 83: taffrail.v1.AddControllerRequest
+	(*ControllerRef)(nil),                        // 84: taffrail.v1.ControllerRef
+	(*AddControllerResponse)(nil),                // 85: taffrail.v1.AddControllerResponse
+	(*RemoveControllerRequest)(nil),              // 86: taffrail.v1.RemoveControllerRequest
+	(*RemoveControllerResponse)(nil),             // 87: taffrail.v1.RemoveControllerResponse
+	(*TransferControllerLeadershipRequest)(nil),  // 88: taffrail.v1.TransferControllerLeadershipRequest
+	(*TransferControllerLeadershipResponse)(nil), // 89: taffrail.v1.TransferControllerLeadershipResponse
+	(*FinalizeFeatureLevelRequest)(nil),          // 90: taffrail.v1.FinalizeFeatureLevelRequest
+	(*FinalizeFeatureLevelResponse)(nil),         // 91: taffrail.v1.FinalizeFeatureLevelResponse
+	(*AclRule)(nil),                              // 92: taffrail.v1.AclRule
+	(*AclName)(nil),                              // 93: taffrail.v1.AclName
+	(*PrincipalQuota)(nil),                       // 94: taffrail.v1.PrincipalQuota
+	(*AlterAccessRequest)(nil),                   // 95: taffrail.v1.AlterAccessRequest
+	(*UserChange)(nil),                           // 96: taffrail.v1.UserChange
+	(*ScramVerifier)(nil),                        // 97: taffrail.v1.ScramVerifier
+	(*KafkaAcl)(nil),                             // 98: taffrail.v1.KafkaAcl
+	(*AlterAccessResponse)(nil),                  // 99: taffrail.v1.AlterAccessResponse
+	(*DescribeAccessRequest)(nil),                // 100: taffrail.v1.DescribeAccessRequest
+	(*DescribeAccessResponse)(nil),               // 101: taffrail.v1.DescribeAccessResponse
+	(*UserDescription)(nil),                      // 102: taffrail.v1.UserDescription
+	(*UserMechanism)(nil),                        // 103: taffrail.v1.UserMechanism
+	(*CheckAccessRequest)(nil),                   // 104: taffrail.v1.CheckAccessRequest
+	(*CheckAccessResponse)(nil),                  // 105: taffrail.v1.CheckAccessResponse
+	(*DescribeCallerRequest)(nil),                // 106: taffrail.v1.DescribeCallerRequest
+	(*DescribeCallerResponse)(nil),               // 107: taffrail.v1.DescribeCallerResponse
+	(*PartitionTier)(nil),                        // 108: taffrail.v1.PartitionTier
+	(*RestoreTopicRequest)(nil),                  // 109: taffrail.v1.RestoreTopicRequest
+	(*RestoreTopicResponse)(nil),                 // 110: taffrail.v1.RestoreTopicResponse
+	nil,                                          // 111: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 112: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	nil,                                          // 113: taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	(*durationpb.Duration)(nil),                  // 114: google.protobuf.Duration
+	(Partitioner)(0),                             // 115: taffrail.v1.Partitioner
+	(*status.Status)(nil),                        // 116: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 117: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 118: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	105, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
-	12,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	22,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	18,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
-	19,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
-	108, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
-	22,  // 6: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	109, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
-	23,  // 8: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
-	24,  // 9: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
+	111, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	13,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	23,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	19,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
+	20,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
+	114, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
+	23,  // 6: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	115, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	24,  // 8: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
+	25,  // 9: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
 	0,   // 10: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
-	26,  // 11: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
-	25,  // 12: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
-	102, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
+	27,  // 11: taffrail.v1.PartitionDescription.replicas:type_name -> taffrail.v1.ReplicaDescription
+	26,  // 12: taffrail.v1.PartitionDescription.offsets:type_name -> taffrail.v1.PartitionOffsets
+	108, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
 	1,   // 14: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
-	27,  // 15: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	108, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	106, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	23,  // 18: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
-	12,  // 19: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
-	24,  // 20: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
-	34,  // 21: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
-	32,  // 22: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
-	36,  // 23: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
-	32,  // 24: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	110, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	111, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	41,  // 27: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
-	42,  // 28: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
-	39,  // 29: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
-	22,  // 30: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
-	40,  // 31: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	40,  // 32: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	28,  // 15: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
+	114, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	112, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	24,  // 18: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
+	13,  // 19: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
+	25,  // 20: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
+	35,  // 21: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
+	33,  // 22: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
+	37,  // 23: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
+	33,  // 24: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
+	116, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	117, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	42,  // 27: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
+	43,  // 28: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
+	40,  // 29: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
+	23,  // 30: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
+	41,  // 31: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	41,  // 32: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
 	2,   // 33: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	46,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	45,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	40,  // 36: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
-	108, // 37: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	47,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	46,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	41,  // 36: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
+	114, // 37: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
 	3,   // 38: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	108, // 39: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	49,  // 40: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	41,  // 41: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	51,  // 42: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	52,  // 43: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	112, // 44: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	111, // 45: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	50,  // 46: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	114, // 39: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	50,  // 40: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	42,  // 41: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	52,  // 42: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	53,  // 43: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	118, // 44: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	117, // 45: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	51,  // 46: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
 	4,   // 47: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
 	5,   // 48: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
 	6,   // 49: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	111, // 50: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	55,  // 51: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	41,  // 52: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	18,  // 53: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	18,  // 54: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	56,  // 55: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	57,  // 56: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	24,  // 57: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	59,  // 58: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	32,  // 59: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	12,  // 60: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	60,  // 61: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	62,  // 62: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	32,  // 63: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	68,  // 64: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	110, // 65: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	59,  // 66: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	65,  // 67: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
-	68,  // 68: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	32,  // 69: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	117, // 50: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	56,  // 51: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	42,  // 52: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	19,  // 53: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	19,  // 54: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	57,  // 55: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	58,  // 56: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	25,  // 57: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	60,  // 58: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	33,  // 59: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	13,  // 60: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	61,  // 61: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	63,  // 62: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	33,  // 63: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	69,  // 64: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	116, // 65: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	60,  // 66: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	66,  // 67: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
+	69,  // 68: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	33,  // 69: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
 	7,   // 70: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	32,  // 71: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	71,  // 72: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	32,  // 73: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	110, // 74: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	74,  // 75: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	32,  // 76: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	33,  // 71: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	72,  // 72: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	33,  // 73: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	116, // 74: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	75,  // 75: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	33,  // 76: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
 	8,   // 77: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	75,  // 78: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	110, // 79: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	41,  // 80: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 81: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	41,  // 82: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	32,  // 83: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	83,  // 84: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	46,  // 85: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	83,  // 86: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	46,  // 87: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	92,  // 88: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	76,  // 78: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	116, // 79: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	42,  // 80: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	33,  // 81: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	42,  // 82: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	33,  // 83: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	84,  // 84: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	47,  // 85: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	84,  // 86: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	47,  // 87: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	93,  // 88: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
 	9,   // 89: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
 	10,  // 90: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	92,  // 91: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	92,  // 92: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	91,  // 93: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	91,  // 94: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	93,  // 95: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	91,  // 96: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	93,  // 97: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	9,   // 98: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 99: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	91,  // 100: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	91,  // 101: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	93,  // 102: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	108, // 103: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
-	107, // 104: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	22,  // 105: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	11,  // 106: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	14,  // 107: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	103, // 108: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
-	16,  // 109: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	20,  // 110: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	28,  // 111: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	30,  // 112: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	33,  // 113: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	37,  // 114: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	43,  // 115: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	47,  // 116: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	53,  // 117: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	58,  // 118: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	63,  // 119: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	66,  // 120: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	69,  // 121: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	72,  // 122: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	76,  // 123: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	78,  // 124: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	80,  // 125: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	82,  // 126: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	85,  // 127: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	87,  // 128: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	89,  // 129: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	94,  // 130: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	96,  // 131: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	98,  // 132: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	100, // 133: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	13,  // 134: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	15,  // 135: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	104, // 136: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
-	17,  // 137: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	21,  // 138: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	29,  // 139: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	31,  // 140: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	35,  // 141: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	38,  // 142: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	44,  // 143: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	48,  // 144: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	54,  // 145: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	61,  // 146: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	64,  // 147: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	67,  // 148: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	70,  // 149: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	73,  // 150: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	77,  // 151: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	79,  // 152: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	81,  // 153: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	84,  // 154: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	86,  // 155: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	88,  // 156: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	90,  // 157: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	95,  // 158: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	97,  // 159: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	99,  // 160: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	101, // 161: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	134, // [134:162] is the sub-list for method output_type
-	106, // [106:134] is the sub-list for method input_type
-	106, // [106:106] is the sub-list for extension type_name
-	106, // [106:106] is the sub-list for extension extendee
-	0,   // [0:106] is the sub-list for field type_name
+	93,  // 91: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	93,  // 92: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	92,  // 93: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	92,  // 94: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	94,  // 95: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	96,  // 96: taffrail.v1.AlterAccessRequest.users:type_name -> taffrail.v1.UserChange
+	98,  // 97: taffrail.v1.AlterAccessRequest.added_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	98,  // 98: taffrail.v1.AlterAccessRequest.removed_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	97,  // 99: taffrail.v1.UserChange.verifiers:type_name -> taffrail.v1.ScramVerifier
+	11,  // 100: taffrail.v1.UserChange.removed_mechanisms:type_name -> taffrail.v1.ScramMechanism
+	11,  // 101: taffrail.v1.ScramVerifier.mechanism:type_name -> taffrail.v1.ScramMechanism
+	93,  // 102: taffrail.v1.KafkaAcl.principal:type_name -> taffrail.v1.AclName
+	93,  // 103: taffrail.v1.KafkaAcl.resource_name:type_name -> taffrail.v1.AclName
+	92,  // 104: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	94,  // 105: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	102, // 106: taffrail.v1.DescribeAccessResponse.users:type_name -> taffrail.v1.UserDescription
+	98,  // 107: taffrail.v1.DescribeAccessResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	103, // 108: taffrail.v1.UserDescription.mechanisms:type_name -> taffrail.v1.UserMechanism
+	11,  // 109: taffrail.v1.UserMechanism.mechanism:type_name -> taffrail.v1.ScramMechanism
+	9,   // 110: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 111: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	92,  // 112: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	92,  // 113: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	94,  // 114: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	114, // 115: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	113, // 116: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	23,  // 117: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	12,  // 118: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	15,  // 119: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	109, // 120: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	17,  // 121: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	21,  // 122: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	29,  // 123: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	31,  // 124: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	34,  // 125: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	38,  // 126: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	44,  // 127: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	48,  // 128: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	54,  // 129: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	59,  // 130: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	64,  // 131: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	67,  // 132: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	70,  // 133: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	73,  // 134: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	77,  // 135: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	79,  // 136: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	81,  // 137: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	83,  // 138: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	86,  // 139: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	88,  // 140: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	90,  // 141: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	95,  // 142: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	100, // 143: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	104, // 144: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	106, // 145: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	14,  // 146: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	16,  // 147: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	110, // 148: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	18,  // 149: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	22,  // 150: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	30,  // 151: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	32,  // 152: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	36,  // 153: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	39,  // 154: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	45,  // 155: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	49,  // 156: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	55,  // 157: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	62,  // 158: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	65,  // 159: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	68,  // 160: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	71,  // 161: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	74,  // 162: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	78,  // 163: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	80,  // 164: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	82,  // 165: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	85,  // 166: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	87,  // 167: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	89,  // 168: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	91,  // 169: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	99,  // 170: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	101, // 171: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	105, // 172: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	107, // 173: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	146, // [146:174] is the sub-list for method output_type
+	118, // [118:146] is the sub-list for method input_type
+	118, // [118:118] is the sub-list for extension type_name
+	118, // [118:118] is the sub-list for extension extendee
+	0,   // [0:118] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -7890,8 +8385,8 @@ func file_taffrail_v1_admin_service_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
-			NumEnums:      11,
-			NumMessages:   97,
+			NumEnums:      12,
+			NumMessages:   102,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -3240,13 +3240,14 @@ func (x *PartitionLeader) GetIsr() []int32 {
 }
 
 type BrokerAddress struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	BrokerId      int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
-	Address       string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
-	Rack          string                 `protobuf:"bytes,3,opt,name=rack,proto3" json:"rack,omitempty"`
-	KafkaAddress  string                 `protobuf:"bytes,4,opt,name=kafka_address,json=kafkaAddress,proto3" json:"kafka_address,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	BrokerId       int32                  `protobuf:"varint,1,opt,name=broker_id,json=brokerId,proto3" json:"broker_id,omitempty"`
+	Address        string                 `protobuf:"bytes,2,opt,name=address,proto3" json:"address,omitempty"`
+	Rack           string                 `protobuf:"bytes,3,opt,name=rack,proto3" json:"rack,omitempty"`
+	KafkaAddress   string                 `protobuf:"bytes,4,opt,name=kafka_address,json=kafkaAddress,proto3" json:"kafka_address,omitempty"`
+	KafkaListeners map[string]string      `protobuf:"bytes,5,rep,name=kafka_listeners,json=kafkaListeners,proto3" json:"kafka_listeners,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *BrokerAddress) Reset() {
@@ -3305,6 +3306,13 @@ func (x *BrokerAddress) GetKafkaAddress() string {
 		return x.KafkaAddress
 	}
 	return ""
+}
+
+func (x *BrokerAddress) GetKafkaListeners() map[string]string {
+	if x != nil {
+		return x.KafkaListeners
+	}
+	return nil
 }
 
 var File_taffrail_v1_log_service_proto protoreflect.FileDescriptor
@@ -3611,12 +3619,16 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\x03isr\x18\x06 \x03(\x05R\x03isrB\f\n" +
 	"\n" +
 	"_leader_idB\x15\n" +
-	"\x13_nearby_follower_id\"\x7f\n" +
+	"\x13_nearby_follower_id\"\x9b\x02\n" +
 	"\rBrokerAddress\x12\x1b\n" +
 	"\tbroker_id\x18\x01 \x01(\x05R\bbrokerId\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12#\n" +
-	"\rkafka_address\x18\x04 \x01(\tR\fkafkaAddress*;\n" +
+	"\rkafka_address\x18\x04 \x01(\tR\fkafkaAddress\x12W\n" +
+	"\x0fkafka_listeners\x18\x05 \x03(\v2..taffrail.v1.BrokerAddress.KafkaListenersEntryR\x0ekafkaListeners\x1aA\n" +
+	"\x13KafkaListenersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01*;\n" +
 	"\x04Acks\x12\x14\n" +
 	"\x10ACKS_UNSPECIFIED\x10\x00\x12\f\n" +
 	"\bACKS_ALL\x10\x01\x12\x0f\n" +
@@ -3664,7 +3676,7 @@ func file_taffrail_v1_log_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_log_service_proto_enumTypes = make([]protoimpl.EnumInfo, 6)
-var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_taffrail_v1_log_service_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(Acks)(0),                    // 0: taffrail.v1.Acks
 	(Routing)(0),                 // 1: taffrail.v1.Routing
@@ -3706,28 +3718,29 @@ var file_taffrail_v1_log_service_proto_goTypes = []any{
 	(*TopicLeaders)(nil),         // 37: taffrail.v1.TopicLeaders
 	(*PartitionLeader)(nil),      // 38: taffrail.v1.PartitionLeader
 	(*BrokerAddress)(nil),        // 39: taffrail.v1.BrokerAddress
-	(*Header)(nil),               // 40: taffrail.v1.Header
-	(*RecordBatch)(nil),          // 41: taffrail.v1.RecordBatch
-	(*status.Status)(nil),        // 42: google.rpc.Status
-	(Compression)(0),             // 43: taffrail.v1.Compression
+	nil,                          // 40: taffrail.v1.BrokerAddress.KafkaListenersEntry
+	(*Header)(nil),               // 41: taffrail.v1.Header
+	(*RecordBatch)(nil),          // 42: taffrail.v1.RecordBatch
+	(*status.Status)(nil),        // 43: google.rpc.Status
+	(Compression)(0),             // 44: taffrail.v1.Compression
 }
 var file_taffrail_v1_log_service_proto_depIdxs = []int32{
-	40, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
+	41, // 0: taffrail.v1.NewRecord.headers:type_name -> taffrail.v1.Header
 	9,  // 1: taffrail.v1.ProduceRequest.open:type_name -> taffrail.v1.ProduceOpen
 	6,  // 2: taffrail.v1.ProduceRequest.records:type_name -> taffrail.v1.NewRecord
-	41, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
+	42, // 3: taffrail.v1.ProduceRequest.batches:type_name -> taffrail.v1.RecordBatch
 	8,  // 4: taffrail.v1.ProduceRequest.parts:type_name -> taffrail.v1.ProduceRequest
 	0,  // 5: taffrail.v1.ProduceOpen.acks:type_name -> taffrail.v1.Acks
 	1,  // 6: taffrail.v1.ProduceOpen.routing:type_name -> taffrail.v1.Routing
 	11, // 7: taffrail.v1.ProduceResponse.acks:type_name -> taffrail.v1.ProduceAck
 	23, // 8: taffrail.v1.ProduceResponse.opened:type_name -> taffrail.v1.Opened
-	42, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
+	43, // 9: taffrail.v1.ProduceResponse.closed:type_name -> google.rpc.Status
 	0,  // 10: taffrail.v1.AppendRequest.acks:type_name -> taffrail.v1.Acks
 	6,  // 11: taffrail.v1.AppendRequest.records:type_name -> taffrail.v1.NewRecord
 	15, // 12: taffrail.v1.AppendResponse.places:type_name -> taffrail.v1.RecordPlace
 	14, // 13: taffrail.v1.AppendResponse.partitions:type_name -> taffrail.v1.PartitionResult
-	42, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
-	42, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
+	43, // 14: taffrail.v1.PartitionResult.error:type_name -> google.rpc.Status
+	43, // 15: taffrail.v1.RecordPlace.error:type_name -> google.rpc.Status
 	17, // 16: taffrail.v1.FetchRequest.open:type_name -> taffrail.v1.FetchOpen
 	19, // 17: taffrail.v1.FetchRequest.demand:type_name -> taffrail.v1.Demand
 	20, // 18: taffrail.v1.FetchRequest.close:type_name -> taffrail.v1.FetchClose
@@ -3735,20 +3748,20 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	18, // 20: taffrail.v1.FetchOpen.start:type_name -> taffrail.v1.StartPosition
 	2,  // 21: taffrail.v1.FetchOpen.isolation:type_name -> taffrail.v1.Isolation
 	3,  // 22: taffrail.v1.FetchOpen.delivery:type_name -> taffrail.v1.Delivery
-	43, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
+	44, // 23: taffrail.v1.FetchOpen.accept_compression:type_name -> taffrail.v1.Compression
 	19, // 24: taffrail.v1.FetchOpen.demand:type_name -> taffrail.v1.Demand
 	1,  // 25: taffrail.v1.FetchOpen.routing:type_name -> taffrail.v1.Routing
 	7,  // 26: taffrail.v1.StartPosition.position:type_name -> taffrail.v1.Position
 	4,  // 27: taffrail.v1.StartPosition.anchor:type_name -> taffrail.v1.Anchor
 	7,  // 28: taffrail.v1.FetchResponse.next:type_name -> taffrail.v1.Position
 	23, // 29: taffrail.v1.FetchResponse.opened:type_name -> taffrail.v1.Opened
-	42, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
+	43, // 30: taffrail.v1.FetchResponse.closed:type_name -> google.rpc.Status
 	22, // 31: taffrail.v1.FetchResponse.ends:type_name -> taffrail.v1.PartitionEnds
 	24, // 32: taffrail.v1.FetchResponse.records:type_name -> taffrail.v1.ConsumedRecord
-	41, // 33: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
+	42, // 33: taffrail.v1.FetchResponse.batches:type_name -> taffrail.v1.RecordBatch
 	21, // 34: taffrail.v1.FetchResponse.parts:type_name -> taffrail.v1.FetchResponse
 	7,  // 35: taffrail.v1.Opened.next:type_name -> taffrail.v1.Position
-	40, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
+	41, // 36: taffrail.v1.ConsumedRecord.headers:type_name -> taffrail.v1.Header
 	18, // 37: taffrail.v1.ReadRequest.start:type_name -> taffrail.v1.StartPosition
 	2,  // 38: taffrail.v1.ReadRequest.isolation:type_name -> taffrail.v1.Isolation
 	1,  // 39: taffrail.v1.ReadRequest.routing:type_name -> taffrail.v1.Routing
@@ -3761,31 +3774,32 @@ var file_taffrail_v1_log_service_proto_depIdxs = []int32{
 	29, // 46: taffrail.v1.OffsetQuery.records_before:type_name -> taffrail.v1.RecordsBefore
 	31, // 47: taffrail.v1.ListOffsetsResponse.results:type_name -> taffrail.v1.OffsetResult
 	7,  // 48: taffrail.v1.OffsetResult.position:type_name -> taffrail.v1.Position
-	42, // 49: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
+	43, // 49: taffrail.v1.OffsetResult.error:type_name -> google.rpc.Status
 	36, // 50: taffrail.v1.WatchTopicsResponse.version:type_name -> taffrail.v1.MetadataVersion
 	37, // 51: taffrail.v1.WatchTopicsResponse.topics:type_name -> taffrail.v1.TopicLeaders
 	39, // 52: taffrail.v1.WatchTopicsResponse.brokers:type_name -> taffrail.v1.BrokerAddress
 	5,  // 53: taffrail.v1.TopicLeaders.partitioner:type_name -> taffrail.v1.Partitioner
 	38, // 54: taffrail.v1.TopicLeaders.partitions:type_name -> taffrail.v1.PartitionLeader
-	8,  // 55: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
-	12, // 56: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
-	16, // 57: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
-	25, // 58: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
-	27, // 59: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
-	32, // 60: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
-	34, // 61: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
-	10, // 62: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
-	13, // 63: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
-	21, // 64: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
-	26, // 65: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
-	30, // 66: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
-	33, // 67: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
-	35, // 68: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
-	62, // [62:69] is the sub-list for method output_type
-	55, // [55:62] is the sub-list for method input_type
-	55, // [55:55] is the sub-list for extension type_name
-	55, // [55:55] is the sub-list for extension extendee
-	0,  // [0:55] is the sub-list for field type_name
+	40, // 55: taffrail.v1.BrokerAddress.kafka_listeners:type_name -> taffrail.v1.BrokerAddress.KafkaListenersEntry
+	8,  // 56: taffrail.v1.LogService.Produce:input_type -> taffrail.v1.ProduceRequest
+	12, // 57: taffrail.v1.LogService.Append:input_type -> taffrail.v1.AppendRequest
+	16, // 58: taffrail.v1.LogService.Fetch:input_type -> taffrail.v1.FetchRequest
+	25, // 59: taffrail.v1.LogService.Read:input_type -> taffrail.v1.ReadRequest
+	27, // 60: taffrail.v1.LogService.ListOffsets:input_type -> taffrail.v1.ListOffsetsRequest
+	32, // 61: taffrail.v1.LogService.InitProducer:input_type -> taffrail.v1.InitProducerRequest
+	34, // 62: taffrail.v1.LogService.WatchTopics:input_type -> taffrail.v1.WatchTopicsRequest
+	10, // 63: taffrail.v1.LogService.Produce:output_type -> taffrail.v1.ProduceResponse
+	13, // 64: taffrail.v1.LogService.Append:output_type -> taffrail.v1.AppendResponse
+	21, // 65: taffrail.v1.LogService.Fetch:output_type -> taffrail.v1.FetchResponse
+	26, // 66: taffrail.v1.LogService.Read:output_type -> taffrail.v1.ReadResponse
+	30, // 67: taffrail.v1.LogService.ListOffsets:output_type -> taffrail.v1.ListOffsetsResponse
+	33, // 68: taffrail.v1.LogService.InitProducer:output_type -> taffrail.v1.InitProducerResponse
+	35, // 69: taffrail.v1.LogService.WatchTopics:output_type -> taffrail.v1.WatchTopicsResponse
+	63, // [63:70] is the sub-list for method output_type
+	56, // [56:63] is the sub-list for method input_type
+	56, // [56:56] is the sub-list for extension type_name
+	56, // [56:56] is the sub-list for extension extendee
+	0,  // [0:56] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_log_service_proto_init() }
@@ -3834,7 +3848,7 @@ func file_taffrail_v1_log_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_log_service_proto_rawDesc), len(file_taffrail_v1_log_service_proto_rawDesc)),
 			NumEnums:      6,
-			NumMessages:   34,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

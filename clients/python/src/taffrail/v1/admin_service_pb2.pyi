@@ -48,6 +48,7 @@ class EndpointKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     ENDPOINT_KIND_RAFT: _ClassVar[EndpointKind]
     ENDPOINT_KIND_HTTP: _ClassVar[EndpointKind]
     ENDPOINT_KIND_KAFKA: _ClassVar[EndpointKind]
+    ENDPOINT_KIND_KAFKA_LISTENER: _ClassVar[EndpointKind]
 
 class DirectoryState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -97,6 +98,12 @@ class AclResourceKind(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     ACL_RESOURCE_KIND_TOPIC: _ClassVar[AclResourceKind]
     ACL_RESOURCE_KIND_GROUP: _ClassVar[AclResourceKind]
     ACL_RESOURCE_KIND_CLUSTER: _ClassVar[AclResourceKind]
+
+class ScramMechanism(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    SCRAM_MECHANISM_UNSPECIFIED: _ClassVar[ScramMechanism]
+    SCRAM_MECHANISM_SHA_256: _ClassVar[ScramMechanism]
+    SCRAM_MECHANISM_SHA_512: _ClassVar[ScramMechanism]
 CONFIG_SOURCE_UNSPECIFIED: ConfigSource
 CONFIG_SOURCE_TOPIC: ConfigSource
 CONFIG_SOURCE_CLUSTER: ConfigSource
@@ -120,6 +127,7 @@ ENDPOINT_KIND_API: EndpointKind
 ENDPOINT_KIND_RAFT: EndpointKind
 ENDPOINT_KIND_HTTP: EndpointKind
 ENDPOINT_KIND_KAFKA: EndpointKind
+ENDPOINT_KIND_KAFKA_LISTENER: EndpointKind
 DIRECTORY_STATE_UNSPECIFIED: DirectoryState
 DIRECTORY_STATE_ONLINE: DirectoryState
 DIRECTORY_STATE_OFFLINE: DirectoryState
@@ -151,6 +159,9 @@ ACL_RESOURCE_KIND_UNSPECIFIED: AclResourceKind
 ACL_RESOURCE_KIND_TOPIC: AclResourceKind
 ACL_RESOURCE_KIND_GROUP: AclResourceKind
 ACL_RESOURCE_KIND_CLUSTER: AclResourceKind
+SCRAM_MECHANISM_UNSPECIFIED: ScramMechanism
+SCRAM_MECHANISM_SHA_256: ScramMechanism
+SCRAM_MECHANISM_SHA_512: ScramMechanism
 
 class CreateTopicRequest(_message.Message):
     __slots__ = ("topic", "partition_count", "replication_factor", "configs", "assignments", "validate_only")
@@ -697,12 +708,14 @@ class BrokerSetting(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[str] = ..., documentation: _Optional[str] = ...) -> None: ...
 
 class BrokerEndpoint(_message.Message):
-    __slots__ = ("kind", "address")
+    __slots__ = ("kind", "address", "name")
     KIND_FIELD_NUMBER: _ClassVar[int]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
     kind: EndpointKind
     address: str
-    def __init__(self, kind: _Optional[_Union[EndpointKind, str]] = ..., address: _Optional[str] = ...) -> None: ...
+    name: str
+    def __init__(self, kind: _Optional[_Union[EndpointKind, str]] = ..., address: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
 class DirectoryDescription(_message.Message):
     __slots__ = ("directory_id", "path", "state", "total_bytes", "free_bytes", "reserve_bytes", "log_bytes", "replica_count")
@@ -1125,16 +1138,62 @@ class PrincipalQuota(_message.Message):
     def __init__(self, principal: _Optional[_Union[AclName, _Mapping]] = ..., bytes_in_per_second: _Optional[int] = ..., bytes_out_per_second: _Optional[int] = ..., requests_per_second: _Optional[int] = ...) -> None: ...
 
 class AlterAccessRequest(_message.Message):
-    __slots__ = ("added_rules", "removed_rules", "quotas", "validate_only")
+    __slots__ = ("added_rules", "removed_rules", "quotas", "validate_only", "users", "added_kafka_acls", "removed_kafka_acls")
     ADDED_RULES_FIELD_NUMBER: _ClassVar[int]
     REMOVED_RULES_FIELD_NUMBER: _ClassVar[int]
     QUOTAS_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    USERS_FIELD_NUMBER: _ClassVar[int]
+    ADDED_KAFKA_ACLS_FIELD_NUMBER: _ClassVar[int]
+    REMOVED_KAFKA_ACLS_FIELD_NUMBER: _ClassVar[int]
     added_rules: _containers.RepeatedCompositeFieldContainer[AclRule]
     removed_rules: _containers.RepeatedCompositeFieldContainer[AclRule]
     quotas: _containers.RepeatedCompositeFieldContainer[PrincipalQuota]
     validate_only: bool
-    def __init__(self, added_rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., removed_rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quotas: _Optional[_Iterable[_Union[PrincipalQuota, _Mapping]]] = ..., validate_only: bool = ...) -> None: ...
+    users: _containers.RepeatedCompositeFieldContainer[UserChange]
+    added_kafka_acls: _containers.RepeatedCompositeFieldContainer[KafkaAcl]
+    removed_kafka_acls: _containers.RepeatedCompositeFieldContainer[KafkaAcl]
+    def __init__(self, added_rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., removed_rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quotas: _Optional[_Iterable[_Union[PrincipalQuota, _Mapping]]] = ..., validate_only: bool = ..., users: _Optional[_Iterable[_Union[UserChange, _Mapping]]] = ..., added_kafka_acls: _Optional[_Iterable[_Union[KafkaAcl, _Mapping]]] = ..., removed_kafka_acls: _Optional[_Iterable[_Union[KafkaAcl, _Mapping]]] = ...) -> None: ...
+
+class UserChange(_message.Message):
+    __slots__ = ("name", "verifiers", "removed_mechanisms", "must_be_new")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VERIFIERS_FIELD_NUMBER: _ClassVar[int]
+    REMOVED_MECHANISMS_FIELD_NUMBER: _ClassVar[int]
+    MUST_BE_NEW_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    verifiers: _containers.RepeatedCompositeFieldContainer[ScramVerifier]
+    removed_mechanisms: _containers.RepeatedScalarFieldContainer[ScramMechanism]
+    must_be_new: bool
+    def __init__(self, name: _Optional[str] = ..., verifiers: _Optional[_Iterable[_Union[ScramVerifier, _Mapping]]] = ..., removed_mechanisms: _Optional[_Iterable[_Union[ScramMechanism, str]]] = ..., must_be_new: bool = ...) -> None: ...
+
+class ScramVerifier(_message.Message):
+    __slots__ = ("mechanism", "iterations", "salt", "stored_key", "server_key", "secret")
+    MECHANISM_FIELD_NUMBER: _ClassVar[int]
+    ITERATIONS_FIELD_NUMBER: _ClassVar[int]
+    SALT_FIELD_NUMBER: _ClassVar[int]
+    STORED_KEY_FIELD_NUMBER: _ClassVar[int]
+    SERVER_KEY_FIELD_NUMBER: _ClassVar[int]
+    SECRET_FIELD_NUMBER: _ClassVar[int]
+    mechanism: ScramMechanism
+    iterations: int
+    salt: bytes
+    stored_key: bytes
+    server_key: bytes
+    secret: bytes
+    def __init__(self, mechanism: _Optional[_Union[ScramMechanism, str]] = ..., iterations: _Optional[int] = ..., salt: _Optional[bytes] = ..., stored_key: _Optional[bytes] = ..., server_key: _Optional[bytes] = ..., secret: _Optional[bytes] = ...) -> None: ...
+
+class KafkaAcl(_message.Message):
+    __slots__ = ("principal", "resource_type", "resource_name", "operation")
+    PRINCIPAL_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_TYPE_FIELD_NUMBER: _ClassVar[int]
+    RESOURCE_NAME_FIELD_NUMBER: _ClassVar[int]
+    OPERATION_FIELD_NUMBER: _ClassVar[int]
+    principal: AclName
+    resource_type: str
+    resource_name: AclName
+    operation: str
+    def __init__(self, principal: _Optional[_Union[AclName, _Mapping]] = ..., resource_type: _Optional[str] = ..., resource_name: _Optional[_Union[AclName, _Mapping]] = ..., operation: _Optional[str] = ...) -> None: ...
 
 class AlterAccessResponse(_message.Message):
     __slots__ = ("changed",)
@@ -1143,16 +1202,38 @@ class AlterAccessResponse(_message.Message):
     def __init__(self, changed: bool = ...) -> None: ...
 
 class DescribeAccessRequest(_message.Message):
-    __slots__ = ()
-    def __init__(self) -> None: ...
+    __slots__ = ("separate_kafka_acls",)
+    SEPARATE_KAFKA_ACLS_FIELD_NUMBER: _ClassVar[int]
+    separate_kafka_acls: bool
+    def __init__(self, separate_kafka_acls: bool = ...) -> None: ...
 
 class DescribeAccessResponse(_message.Message):
-    __slots__ = ("rules", "quotas")
+    __slots__ = ("rules", "quotas", "users", "kafka_acls")
     RULES_FIELD_NUMBER: _ClassVar[int]
     QUOTAS_FIELD_NUMBER: _ClassVar[int]
+    USERS_FIELD_NUMBER: _ClassVar[int]
+    KAFKA_ACLS_FIELD_NUMBER: _ClassVar[int]
     rules: _containers.RepeatedCompositeFieldContainer[AclRule]
     quotas: _containers.RepeatedCompositeFieldContainer[PrincipalQuota]
-    def __init__(self, rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quotas: _Optional[_Iterable[_Union[PrincipalQuota, _Mapping]]] = ...) -> None: ...
+    users: _containers.RepeatedCompositeFieldContainer[UserDescription]
+    kafka_acls: _containers.RepeatedCompositeFieldContainer[KafkaAcl]
+    def __init__(self, rules: _Optional[_Iterable[_Union[AclRule, _Mapping]]] = ..., quotas: _Optional[_Iterable[_Union[PrincipalQuota, _Mapping]]] = ..., users: _Optional[_Iterable[_Union[UserDescription, _Mapping]]] = ..., kafka_acls: _Optional[_Iterable[_Union[KafkaAcl, _Mapping]]] = ...) -> None: ...
+
+class UserDescription(_message.Message):
+    __slots__ = ("name", "mechanisms")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    MECHANISMS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    mechanisms: _containers.RepeatedCompositeFieldContainer[UserMechanism]
+    def __init__(self, name: _Optional[str] = ..., mechanisms: _Optional[_Iterable[_Union[UserMechanism, _Mapping]]] = ...) -> None: ...
+
+class UserMechanism(_message.Message):
+    __slots__ = ("mechanism", "iterations")
+    MECHANISM_FIELD_NUMBER: _ClassVar[int]
+    ITERATIONS_FIELD_NUMBER: _ClassVar[int]
+    mechanism: ScramMechanism
+    iterations: int
+    def __init__(self, mechanism: _Optional[_Union[ScramMechanism, str]] = ..., iterations: _Optional[int] = ...) -> None: ...
 
 class CheckAccessRequest(_message.Message):
     __slots__ = ("principal", "operation", "resource_kind", "resource_name")

@@ -592,13 +592,22 @@ class PartitionLeader(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., leader_id: _Optional[int] = ..., leader_epoch: _Optional[int] = ..., nearby_follower_id: _Optional[int] = ..., replica_ids: _Optional[_Iterable[int]] = ..., isr: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class BrokerAddress(_message.Message):
-    __slots__ = ("broker_id", "address", "rack", "kafka_address")
+    __slots__ = ("broker_id", "address", "rack", "kafka_address", "kafka_listeners")
+    class KafkaListenersEntry(_message.Message):
+        __slots__ = ("key", "value")
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     BROKER_ID_FIELD_NUMBER: _ClassVar[int]
     ADDRESS_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     KAFKA_ADDRESS_FIELD_NUMBER: _ClassVar[int]
+    KAFKA_LISTENERS_FIELD_NUMBER: _ClassVar[int]
     broker_id: int
     address: str
     rack: str
     kafka_address: str
-    def __init__(self, broker_id: _Optional[int] = ..., address: _Optional[str] = ..., rack: _Optional[str] = ..., kafka_address: _Optional[str] = ...) -> None: ...
+    kafka_listeners: _containers.ScalarMap[str, str]
+    def __init__(self, broker_id: _Optional[int] = ..., address: _Optional[str] = ..., rack: _Optional[str] = ..., kafka_address: _Optional[str] = ..., kafka_listeners: _Optional[_Mapping[str, str]] = ...) -> None: ...
