@@ -542,6 +542,8 @@ tests:
         values: 0 1x7
       - series: taffrail_security_reload_failing{instance="n1:9652"}
         values: 0 1x12
+      - series: taffrail_tls_uncertified_hosts{instance="n1:9652"}
+        values: 0 1x12
     promql_expr_test:
       - expr: ALERTS{alertname="TaffrailNoBrokers", alertstate="firing"}
         eval_time: 15m
@@ -655,4 +657,11 @@ tests:
         eval_time: 12m
         exp_samples:
           - labels: ALERTS{alertname="TaffrailSecurityReloadFailing", alertstate="firing", severity="warning", instance="n1:9652"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailHostNotCertified", alertstate="firing"}
+        eval_time: 10m
+      - expr: ALERTS{alertname="TaffrailHostNotCertified"}
+        eval_time: 12m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailHostNotCertified", alertstate="firing", severity="warning", instance="n1:9652"}
             value: 1

@@ -22,6 +22,11 @@ config: {}
 # installation and upgrade. It deletes no topic. Put names in quotes, because Helm reads no as false, and 1.10 as 1.1.
 apply: {}
 
+# Users with passwords, which the same Job creates or updates. They need tls. Each names an existing Secret, whose key has the password
+# or the whole token NAME:PASSWORD. The other keys are those of `taffrail user create`. A user or right that you remove here stays in the cluster.
+#   billing: {secret: billing, key: password, read: [orders], write: [invoices], groups: [], work: [], admin: false}
+users: {}
+
 # Volume of each pod. Kubernetes cannot change it in an existing StatefulSet: see docs/reference/helm-chart.md#larger-volumes.
 storage:
   size: 100Gi
@@ -108,13 +113,14 @@ terminationGracePeriodSeconds: 75
 
 # See docs/install/security.md. Administrators and tokens are settings in config.
 tls:
+  generate: false # create a CA and the nodes' certificate, and keep them in Secrets. Or use secret or issuer
   secret: "" # Secret with tls.crt, tls.key and ca.crt for all nodes, as cert-manager writes it. Default: no TLS
   principal: "" # principal of that certificate, such as cert:taffrail-node
   mode: enforce # to secure a running cluster, upgrade three times: accept, prefer, enforce
   # Issuer of cert-manager, such as {name: internal-ca, kind: ClusterIssuer}. The chart then requests the certificate, and
   # secret and principal have defaults. Everyone who may use this issuer can get the certificate of a node.
   issuer: {}
-  dnsNames: [] # further names for that certificate, such as of a load balancer
+  dnsNames: [] # further hosts for a generated or requested certificate, such as of a load balancer
   # ConfigMap or Secret with the CAs that all pods trust, in place of ca.crt above. A change to a new CA needs it.
   caBundle:
     configMap: ""
@@ -160,7 +166,7 @@ prometheusRule:
 console:
   enabled: false
   readOnly: false
-  tlsSecret: "" # Secret with tls.crt and tls.key for its pages. It then has a Service, and users sign in with their tokens
+  tlsSecret: "" # Secret with tls.crt and tls.key for its pages. It then has a Service, and users sign in with their passwords or tokens
   hosts: [] # names under which browsers reach it, beside those of that Service
   trustedProxies: [] # addresses or ranges of an ingress. If it ends TLS, this takes the place of tlsSecret
   path: "" # below which browsers reach it, such as /taffrail
@@ -170,9 +176,14 @@ console:
   keyTypes: {}
   resources: {} # default: 100m of CPU, 512Mi of memory, at most 1Gi
 
-# The nodes serve Kafka's clients inside of Kubernetes on port 9092 (docs/clients/kafka.md). With TLS enforced, clients use SASL_SSL and tokens.
+# The nodes serve Kafka's clients inside of Kubernetes on port 9092 (docs/clients/kafka.md). With TLS enforced, clients use SASL_SSL or SSL.
 kafka:
   enabled: false
+  # For clients outside of Kubernetes: a Service for each pod. networkPolicy.clients must admit them.
+  outside:
+    addresses: [] # HOST:PORT that leads to each of these Services, in the order of the pods
+    type: LoadBalancer # or ClusterIP; or NodePort, which takes that PORT
+    annotations: {} # {host} stands for that HOST
 
 # Gateways for the same clients, in pods of their own. Without tlsSecret, every program that reaches port 9092 can
 # read, write and delete all data, and the nodes must not enforce TLS. networkPolicy.clients and topologySpread apply to them too.
@@ -181,7 +192,7 @@ kafkaGateway:
   replicas: 2
   autoCreateTopics: false
   # Secret with tls.crt and tls.key of the gateways, never that of a node: see docs/reference/helm-chart.md#kafka-gateway. Clients
-  # then use SASL_SSL with their tokens.
+  # then use SASL_SSL with their passwords or tokens.
   tlsSecret: ""
   resources: {} # default: 250m of CPU, 1Gi of memory. The heap is 40 % of the memory limit, which must be at least 640Mi
 

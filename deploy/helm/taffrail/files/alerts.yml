@@ -563,3 +563,15 @@ groups:
           runbook: >-
             The label `source` says which, and the log of the node says why. Repair the files, or the connection to the issuer.
           manual: docs/operate/alerts.md#taffrailsecurityreloadfailing
+
+      - alert: TaffrailHostNotCertified
+        expr: taffrail_tls_uncertified_hosts > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The certificate of the node {{ $labels.instance }} lacks a host that it advertises to clients of Kafka.
+          description: Those that use TLS cannot reach the partitions that this broker leads.
+          runbook: >-
+            `taffrail cluster health` names the host. Add it to the certificate, or correct the advertised address.
+          manual: docs/operate/alerts.md#taffrailhostnotcertified

@@ -13,11 +13,12 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- end }}
 
 {{/* Spec of a pod that runs commands. Takes a dict with root, the context; script, for sh; and optionally
-account; files, the name of a ConfigMap for /etc/taffrail; and early, if the pod may run before its volumes exist. */}}
+account; files, the name of a ConfigMap for /etc/taffrail; early, if the pod may run before its volumes exist;
+passwords, for those of the users in /etc/taffrail-users; and plaintext, if the nodes have no TLS yet. */}}
 {{- define "taffrail.commandPod" -}}
 {{- $root := .root -}}
 {{- /* With `accept`, nodes that have not restarted yet serve no TLS, and the Secret may not exist. */ -}}
-{{- $tls := and (include "taffrail.tlsSecret" $root) (ne $root.Values.tls.mode "accept") -}}
+{{- $tls := and (include "taffrail.tlsSecret" $root) (ne $root.Values.tls.mode "accept") (not .plaintext) -}}
 restartPolicy: Never
 automountServiceAccountToken: false
 serviceAccountName: {{ .account | default (include "taffrail.serviceAccount" $root) }}
@@ -47,6 +48,11 @@ containers:
         mountPath: /etc/taffrail
         readOnly: true
       {{- end }}
+      {{- if .passwords }}
+      - name: passwords
+        mountPath: /etc/taffrail-users
+        readOnly: true
+      {{- end }}
       {{- if $tls }}{{ include "taffrail.tlsMount" $root | nindent 6 }}{{ end }}
 volumes:
   - name: tmp
@@ -56,6 +62,18 @@ volumes:
     configMap:
       name: {{ . }}
       optional: {{ not (empty $.early) }}
+  {{- end }}
+  {{- with .passwords }}
+  - name: passwords
+    projected:
+      sources:
+        {{- range $name, $user := . }}
+        - secret:
+            name: {{ $user.secret | quote }}
+            items:
+              - {key: {{ $user.key | default "password" | quote }}, path: {{ $name | quote }}}
+            optional: true # so that the command names the user, where the pod would wait without a word
+        {{- end }}
   {{- end }}
   {{- if $tls }}{{ include "taffrail.tlsVolume" (list $root (not (empty .early))) | nindent 2 }}{{ end }}
 {{- end }}

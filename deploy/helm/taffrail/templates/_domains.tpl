@@ -51,6 +51,14 @@ for equal. */}}
 read -r ZONE </tmp/rack
 {{ end -}}
 export TAFFRAIL_RACK="${TAFFRAIL_RACK-${ZONE:-$MACHINE}}"
+{{- with ((.Values.kafka).outside).addresses }}
+case $TAFFRAIL_NODE_ID in
+{{- range $id, $address := . }}
+  {{ $id }}) outside={{ $address }} ;;
+{{- end }}
+esac
+export TAFFRAIL_KAFKA_LISTENERS="outside 0.0.0.0:9094 advertise=$outside{{ with index ($.Values.config | default dict) "kafka.listeners" }},{{ . }}{{ end }}"
+{{- end }}
 exec taffrail "$@"
 {{- end }}
 

@@ -157,22 +157,37 @@ tolerations:
 
 {{/* Name of the Secret with the nodes' certificate. Empty without TLS. */}}
 {{- define "taffrail.tlsSecret" -}}
-{{ .Values.tls.secret | default (empty (.Values.tls.issuer).name | ternary "" (printf "%s-tls" (include "taffrail.name" .))) }}
+{{ .Values.tls.secret | default (or (.Values.tls.issuer).name .Values.tls.generate | empty | ternary "" (printf "%s-tls" (include "taffrail.name" .))) }}
 {{- end }}
 
 {{- define "taffrail.tlsPrincipal" -}}
-{{- if and (.Values.tls.issuer).name (not .Values.tls.principal) -}}
+{{- if and (or (.Values.tls.issuer).name .Values.tls.generate) (not .Values.tls.principal) -}}
 cert:{{ printf "%s.%s" (include "taffrail.name" .) .Release.Namespace | trunc 64 }}
 {{- else -}}
 {{ required "tls.principal is missing: the principal of the certificate in tls.secret, such as cert:taffrail-node" .Values.tls.principal }}
 {{- end -}}
 {{- end }}
 
+{{/* Hosts in a certificate that the chart creates or requests, as YAML with the lists names and addresses. */}}
+{{- define "taffrail.tlsHosts" -}}
+{{- $name := include "taffrail.name" . -}}
+{{- $service := printf "%s.%s" $name .Release.Namespace -}}
+{{- $hosts := list "localhost" $name $service (print $service ".svc") (print $service ".svc.cluster.local") (printf "*.%s-nodes.%s.svc" $name .Release.Namespace) -}}
+{{- range ((.Values.kafka).outside).addresses }}{{ $hosts = regexReplaceAll ":[0-9]+$" . "" | append $hosts }}{{ end -}}
+{{- $hosts = concat $hosts (.Values.tls.dnsNames | default list) | uniq -}}
+{{- $found := dict "names" list "addresses" list -}}
+{{- range $hosts }}
+{{- $kind := regexMatch "^[0-9.]+$" . | ternary "addresses" "names" }}
+{{- $_ := set $found $kind (append (get $found $kind) .) }}
+{{- end -}}
+{{ toYaml $found }}
+{{- end }}
+
 {{/* Fails if the API would be offered outside of Kubernetes without TLS. Takes the context and the value that does so. */}}
 {{- define "taffrail.requireTls" -}}
 {{- $root := index . 0 -}}
 {{- if not (or (include "taffrail.enforcesTls" $root) $root.Values.exposeWithoutTls) -}}
-{{- fail (printf "%s offers the API outside of Kubernetes, but TLS is not enforced, so every caller could read, write and delete all data. Set up tls, or exposeWithoutTls=true if something else keeps strangers out" (index . 1)) -}}
+{{- fail (printf "%s offers the API outside of Kubernetes, but TLS is not enforced, so every caller could read, write and delete all data. Set tls.generate=true, or exposeWithoutTls=true if something else keeps strangers out" (index . 1)) -}}
 {{- end -}}
 {{- end }}
 

@@ -30,24 +30,15 @@ esac
 exec taffrail kafka-gateway --bootstrap="$brokers" "$@"
 {{- end }}
 
-{{/* Not empty if the nodes have an issuer of tokens. */}}
-{{- define "taffrail.acceptsTokens" -}}
-{{- if index (.Values.config | default dict) "jwt.issuer" }}true{{ end -}}
-{{- range .Values.extraEnv }}{{ if eq (toString .name) "TAFFRAIL_JWT_ISSUER" }}true{{ end }}{{ end -}}
-{{- end }}
-
 {{/* Fails if the gateways could not serve their clients, or would hold the key of the nodes. */}}
 {{- define "taffrail.checkKafka" -}}
 {{- $secret := .Values.kafkaGateway.tlsSecret -}}
-{{- $issuer := include "taffrail.acceptsTokens" . -}}
 {{- if and $secret (not (include "taffrail.tlsSecret" .)) -}}
 {{- fail "kafkaGateway.tlsSecret makes Kafka's clients send tokens, but the nodes have no TLS and so check none. Set up tls, or remove kafkaGateway.tlsSecret" -}}
 {{- else if and (not $secret) (include "taffrail.enforcesTls" .) -}}
 {{- fail "the nodes enforce TLS, so Kafka's clients need TLS and tokens. Set kafkaGateway.tlsSecret to a Secret with a certificate for the gateways" -}}
 {{- else if and $secret (eq $secret (include "taffrail.tlsSecret" .)) -}}
 {{- fail "kafkaGateway.tlsSecret is the Secret of the nodes, whose key has all permissions. Give the gateways a certificate of their own" -}}
-{{- else if and $secret (not $issuer) -}}
-{{- fail "kafkaGateway.tlsSecret makes Kafka's clients send tokens, but the nodes accept none. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/install/kubernetes.md#tls-and-tokens" -}}
 {{- end -}}
 {{- with ((.Values.kafkaGateway.resources).limits).memory -}}
 {{- if lt (include "taffrail.mebibytes" . | int64) 640 -}}

@@ -98,6 +98,10 @@ spec:
         - name: kafka
           containerPort: 9092
         {{- end }}
+        {{- if ((.Values.kafka).outside).addresses }}
+        - name: kafka-outside
+          containerPort: 9094
+        {{- end }}
       # The node answers as soon as it has read the controllers' log, and opens its own logs afterwards.
       startupProbe:
         {{- include "taffrail.probe" (list . "startup" "/healthz" 1 5 900) | nindent 8 }}

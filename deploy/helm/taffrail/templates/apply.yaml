@@ -1,6 +1,7 @@
 {{- define "taffrail.applyScript" }}
 # Most upgrades change nothing here, and must not wait for their restarts.
-if changes=$(taffrail apply /etc/taffrail/apply.yaml --dry-run 2>/dev/null) && [ -z "$changes" ]; then
+if changes=$(taffrail apply /etc/taffrail/apply.yaml --dry-run 2>/tmp/said) && [ -z "$changes" ]; then
+  while read -r line; do case $line in *warning*) echo "$line" ;; esac; done </tmp/said
   echo 'nothing to change'
   exit
 fi
@@ -8,7 +9,18 @@ fi
 taffrail cluster health --wait=2m --brokers={{ .Values.replicas }}
 taffrail apply /etc/taffrail/apply.yaml
 {{- end }}
-{{- if .Values.apply }}
+{{- if or .Values.apply .Values.users }}
+{{- $file := deepCopy (.Values.apply | default dict) }}
+{{- with .Values.users }}
+{{- if not (include "taffrail.tlsSecret" $) }}
+{{- fail "users have passwords, but the nodes have no TLS and so check none. Set tls.generate=true" }}
+{{- end }}
+{{- $users := dict }}
+{{- range $name, $user := . }}
+{{- $_ := set $users $name (set (omit $user "secret" "key") "passwordFile" (print "/etc/taffrail-users/" $name)) }}
+{{- end }}
+{{- $_ := set $file "users" $users }}
+{{- end }}
 {{- $name := printf "%s-apply" (include "taffrail.name" .) }}
 apiVersion: v1
 kind: ConfigMap
@@ -18,7 +30,7 @@ metadata:
     {{- include "taffrail.commandLabels" (list . "apply") | nindent 4 }}
 data:
   apply.yaml: |
-    {{- toYaml .Values.apply | nindent 4 }}
+    {{- toYaml $file | nindent 4 }}
 ---
 apiVersion: batch/v1
 kind: Job
@@ -48,5 +60,5 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- include "taffrail.commandPod" (dict "root" . "files" $name "script" (include "taffrail.applyScript" .)) | nindent 6 }}
+      {{- include "taffrail.commandPod" (dict "root" . "files" $name "passwords" .Values.users "script" (include "taffrail.applyScript" .)) | nindent 6 }}
 {{- end }}

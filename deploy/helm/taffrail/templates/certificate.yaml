@@ -1,5 +1,5 @@
 {{- if (.Values.tls.issuer).name }}
-{{- $name := include "taffrail.name" . }}
+{{- $hosts := include "taffrail.tlsHosts" . | fromYaml }}
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -10,15 +10,11 @@ spec:
   secretName: {{ include "taffrail.tlsSecret" . }}
   commonName: {{ include "taffrail.tlsPrincipal" . | trimPrefix "cert:" | quote }}
   dnsNames:
-    - localhost
-    - {{ $name }}
-    - {{ $name }}.{{ .Release.Namespace }}
-    - {{ $name }}.{{ .Release.Namespace }}.svc
-    - {{ $name }}.{{ .Release.Namespace }}.svc.cluster.local
-    - "*.{{ $name }}-nodes.{{ .Release.Namespace }}.svc"
-    {{- with .Values.tls.dnsNames }}
+    {{- toYaml $hosts.names | nindent 4 }}
+  {{- with $hosts.addresses }}
+  ipAddresses:
     {{- toYaml . | nindent 4 }}
-    {{- end }}
+  {{- end }}
   usages:
     - digital signature
     - server auth

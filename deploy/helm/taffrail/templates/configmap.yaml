@@ -14,9 +14,6 @@ data:
     raft.listen: 0.0.0.0:9651
     http.listen: 0.0.0.0:9652
     {{- if (.Values.kafka).enabled }}
-    {{- if and (include "taffrail.enforcesTls" .) (not (include "taffrail.acceptsTokens" .)) }}
-    {{- fail "the nodes enforce TLS, so kafka.enabled needs tokens. Set jwt.issuer, jwt.audience and jwt.keys in config: see docs/install/kubernetes.md#tls-and-tokens" }}
-    {{- end }}
     kafka.listen: 0.0.0.0:9092
     {{- end }}
     {{- if include "taffrail.tlsSecret" . }}

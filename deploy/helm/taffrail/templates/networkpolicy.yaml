@@ -29,6 +29,9 @@ spec:
         {{- if (.Values.kafka).enabled }}
         - port: 9092
         {{- end }}
+        {{- if ((.Values.kafka).outside).addresses }}
+        - port: 9094
+        {{- end }}
     # metrics and health
     - ports:
         - port: 9652

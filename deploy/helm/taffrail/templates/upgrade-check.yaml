@@ -51,15 +51,16 @@ data:
 ---
 {{- end }}
 {{- if and (or .Release.IsUpgrade $preSync) (include "taffrail.unlessFalse" (list (.Values.upgradeCheck).enabled)) }}
+{{- $before := "" }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
-{{- $before := index .data "taffrail.yaml" | regexFind "(?m)^security.mode: .*" | trimPrefix "security.mode: " | default "off" }}
+{{- $before = index .data "taffrail.yaml" | regexFind "(?m)^security.mode: .*" | trimPrefix "security.mode: " | default "off" }}
 {{- if not (include "taffrail.tlsModesBefore" $ | splitList "|" | has $before) }}
 {{- fail (include "taffrail.tlsRefusal" (list $ $before)) }}
 {{- end }}
 {{- end }}
 {{- /* This upgrade may create another ServiceAccount, but only after the check. */}}
 {{- $account := lookup "apps/v1" "StatefulSet" .Release.Namespace $name | dig "spec" "template" "spec" "serviceAccountName" "" }}
-{{- $pod := dict "root" . "account" $account "script" (include "taffrail.checkScript" .) }}
+{{- $pod := dict "root" . "account" $account "plaintext" (eq $before "off") "script" (include "taffrail.checkScript" .) }}
 {{- if $preSync }}
 {{- $pod = merge $pod (dict "account" "default" "files" (printf "%s-synced" $name) "early" true) }}
 {{- end }}

@@ -32,7 +32,7 @@ final class KafkaGatewayChartTest {
     private static final String ENABLED = "--set=kafkaGateway.enabled=true";
     private static final String NODES_TLS = "--set=tls.secret=nodes,tls.principal=cert:node";
     private static final String OWN_TLS = "--set=kafkaGateway.tlsSecret=kafka";
-    private static final String TOKENS = "--set=config.jwt\\.issuer=https://issuer.example";
+
     private static final String NAME = "taffrail-kafka";
 
     private static Manifest defaults;
@@ -175,7 +175,6 @@ final class KafkaGatewayChartTest {
                         Helm.template(
                                 ENABLED,
                                 OWN_TLS,
-                                TOKENS,
                                 "--values=src/test/resources/every-value.yaml",
                                 "--kube-version=1.30.0"));
         V1PodSpec pod = pod(manifest);
@@ -206,18 +205,17 @@ final class KafkaGatewayChartTest {
 
     @Test
     void refusesGatewaysThatCannotWorkOrHoldTheKeyOfTheNodes() {
-        refuses("the nodes have no TLS", OWN_TLS, TOKENS);
-        refuses("Set kafkaGateway.tlsSecret", NODES_TLS, TOKENS);
-        refuses("Set jwt.issuer", NODES_TLS, OWN_TLS);
+        refuses("the nodes have no TLS", OWN_TLS);
+        refuses("Set kafkaGateway.tlsSecret", NODES_TLS);
+
         refuses(
                 "is the Secret of the nodes",
-                TOKENS,
                 "--set=tls.issuer.name=ca,kafkaGateway.tlsSecret=taffrail-tls");
         refuses("needs at least 640Mi", "--set=kafkaGateway.resources.limits.memory=639Mi");
     }
 
     @Test
-    void acceptsPlaintextUntilTlsIsEnforcedAndAnIssuerInTheEnvironment() throws IOException {
+    void acceptsPlaintextUntilTlsIsEnforcedAndNeedsNoIssuerOfTokens() throws IOException {
         assertThat(
                         Helm.template(
                                 ENABLED,
@@ -225,13 +223,7 @@ final class KafkaGatewayChartTest {
                                 "--set=tls.mode=prefer",
                                 "--set=kafkaGateway.resources.limits.memory=640Mi"))
                 .contains("- --insecure", "memory: 640Mi");
-        assertThat(
-                        Helm.template(
-                                ENABLED,
-                                NODES_TLS,
-                                OWN_TLS,
-                                "--set=extraEnv[0].name=TAFFRAIL_JWT_ISSUER,extraEnv[0].value=issuer"))
-                .contains("- --kafka-cert");
+        assertThat(Helm.template(ENABLED, NODES_TLS, OWN_TLS)).contains("- --kafka-cert");
     }
 
     /** {@code --reuse-values} renders the new templates without the new defaults. */
@@ -322,7 +314,6 @@ final class KafkaGatewayChartTest {
                                 .get(1)
                                 .getPorts())
                 .anyMatch(port -> port.getPort().getIntValue() == 9092);
-        assertThatThrownBy(() -> Helm.template("--set=kafka.enabled=true", NODES_TLS))
-                .hasMessageContaining("kafka.enabled needs tokens");
+        assertThat(Helm.template("--set=kafka.enabled=true", NODES_TLS)).contains("kafka.listen:");
     }
 }

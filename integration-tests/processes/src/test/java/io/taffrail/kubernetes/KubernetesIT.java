@@ -118,7 +118,7 @@ class KubernetesIT {
 
     @Test
     void routineWorkAndRepairsLoseNothing() throws Exception {
-        follow(kubernetes, "helm install");
+        follow(kubernetes, "--create-namespace");
         assertThat(follow(kubernetes, "helm test"))
                 .contains("hello", "deleted the topic 'helm-test'");
         assertThat(follow(kubernetes, "cluster describe"))
@@ -143,7 +143,7 @@ class KubernetesIT {
         terminal.await(
                 "kubectl -n logs get pods -l app.kubernetes.io/instance=taffrail",
                 "No resources found");
-        follow(kubernetes, "helm install");
+        follow(kubernetes, "--create-namespace");
         assertThat(terminal.run("taffrail consume routine --until-end 2>/dev/null | wc -l").strip())
                 .isEqualTo("" + records);
     }
@@ -250,7 +250,7 @@ class KubernetesIT {
 
     @Test
     void aRunningClusterIsSecuredAndItsCertificateRenewed() throws Exception {
-        follow(kubernetes, "helm install");
+        follow(kubernetes, "--create-namespace");
         CheckerPod plain = CheckerPod.start(terminal, "plain", Trust.NONE);
         createAuthority();
         issueCertificate(1);
@@ -279,6 +279,60 @@ class KubernetesIT {
                 "kubectl -n logs exec taffrail-0 -- /bin/sh -c 'unset TAFFRAIL_CLIENT_TLS_CA TAFFRAIL_CLIENT_TLS_CERT TAFFRAIL_CLIENT_TLS_KEY; taffrail topic list'");
     }
 
+    @Test
+    void oneValueSecuresAClusterWhoseSecretsLastAndWhoseUsersComeFromSecrets() throws Exception {
+        String keys =
+                "get secret taffrail-ca taffrail-tls -o jsonpath='{.items[*].data}' | sha256sum";
+        String authority = "get configmap taffrail-ca -o jsonpath='{.data}'";
+        follow(kubernetes, "tls.generate=true");
+        terminal.run("taffrail topic create orders");
+        assertThat(asBilling("produce orders --message kept")).contains("stored 1 record");
+        assertThat(asBilling("topic delete orders --yes"))
+                .contains("token:billing lacks the permission");
+        String first = terminal.kubectl(keys);
+        String trusted = terminal.kubectl(authority);
+        String pods = terminal.kubectl(PODS);
+
+        terminal.kubectl(
+                "patch secret billing -p '{\"stringData\": {\"token\": \"billing:the-second-password\"}}'");
+        assertThat(asBilling("topic list")).contains("password is wrong");
+        terminal.run(UPGRADE);
+        assertThat(asBilling("consume orders --until-end")).contains("kept");
+        assertThat(terminal.kubectl(keys)).isEqualTo(first);
+        assertThat(terminal.kubectl(PODS)).isEqualTo(pods);
+
+        follow(kubernetes, "helm uninstall");
+        terminal.await(
+                "kubectl -n logs get pods -l app.kubernetes.io/instance=taffrail",
+                "No resources found");
+        terminal.run(
+                kubernetes.command("tls.generate=true").replaceFirst("kubectl.*", "").strip()
+                        + " --set 'kafka.enabled=true,kafka.outside.type=ClusterIP,kafka.outside.addresses={taffrail-outside-0.logs.svc:9094,taffrail-outside-1.logs.svc:9094,taffrail-outside-2.logs.svc:9094}'");
+        awaitHealth();
+        assertThat(asBilling("consume orders --until-end")).contains("kept");
+        assertThat(terminal.kubectl(authority)).isEqualTo(trusted);
+        assertThat(
+                        terminal.kubectl(
+                                "get secret taffrail-tls -o jsonpath='{.data.tls\\.crt}' | base64 -d | openssl x509 -noout -text"))
+                .contains("DNS:taffrail-outside-2.logs.svc");
+        assertThat(terminal.kubectl("logs taffrail-1"))
+                .contains("advertised as taffrail-outside-1.logs.svc:9094");
+        assertThat(
+                        terminal.kubectl(
+                                "get endpointslices -l kubernetes.io/service-name=taffrail-outside-1 -o jsonpath='{.items[*].endpoints[*].targetRef.name} {.items[*].ports[*].port}'"))
+                .isEqualTo("taffrail-1 9094");
+    }
+
+    /** Returns the output of a command that has the token in the Secret billing. */
+    private static String asBilling(String command) throws IOException {
+        return terminal.attempt(
+                        "kubectl -n logs get secret billing -o jsonpath='{.data.token}' | base64 -d | kubectl -n logs exec -i taffrail-0 -- /bin/sh -c 'read -r token; echo $token >/tmp/token;"
+                                + " unset TAFFRAIL_CLIENT_TLS_CERT TAFFRAIL_CLIENT_TLS_KEY; taffrail "
+                                + command
+                                + " --token-file /tmp/token'")
+                .output();
+    }
+
     /** Runs a command with a token of a service account, which must be refused. */
     private static String withToken(String account, String command) throws IOException {
         return terminal.refused(
@@ -300,7 +354,7 @@ class KubernetesIT {
                     -addext 'subjectAltName=DNS:localhost,DNS:taffrail,DNS:taffrail.logs.svc,DNS:*.taffrail-nodes.logs.svc'
                 """
                         .formatted(days));
-        follow(kubernetes, "create secret");
+        follow(kubernetes, "generic taffrail-tls");
     }
 
     private static void renewCertificate() throws Exception {
@@ -362,7 +416,7 @@ class KubernetesIT {
     void oneNodeGetsMoreControllersAndLosesThemAgain() throws Exception {
         terminal.run(
                 kubernetes
-                        .command("helm install")
+                        .command("--create-namespace")
                         .replace("--create-namespace", "--set replicas=1,controllers=1"));
         terminal.run(
                 "taffrail topic create orders --partitions 2; taffrail produce orders --message kept");

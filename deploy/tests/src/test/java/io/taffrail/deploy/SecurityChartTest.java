@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kubernetes.client.openapi.models.V1Job;
+import io.kubernetes.client.openapi.models.V1Secret;
+import io.kubernetes.client.openapi.models.V1Service;
+import io.kubernetes.client.openapi.models.V1ServiceSpec;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests of generated certificates, users, and addresses for Kafka's clients outside. KubernetesIT
+ * tests their upgrades.
+ */
+@Tag("tools")
+final class SecurityChartTest {
+    private static final String GENERATE = "--set=tls.generate=true";
+    private static final String USER = "--set=users.billing.secret=own,users.billing.read={orders}";
+    private static final String OUTSIDE =
+            "--set=kafka.enabled=true,kafka.outside.addresses={a.example:9094,b.example:9094,10.0.0.3:30094}";
+
+    @BeforeAll
+    static void install() throws IOException {
+        Helm.install();
+    }
+
+    private static X509Certificate certificate(byte[] pem) throws CertificateException {
+        return (X509Certificate)
+                CertificateFactory.getInstance("X.509")
+                        .generateCertificate(new ByteArrayInputStream(pem));
+    }
+
+    @Test
+    void theCertificateNamesAllHostsAndOnlyOneSecretHasTheKeyOfItsCa() throws Exception {
+        String text = Helm.template(GENERATE, OUTSIDE, "--namespace=logs");
+        Manifest manifest = Manifest.parse(text);
+        Map<String, V1Secret> secrets =
+                manifest.all(V1Secret.class).stream()
+                        .collect(
+                                Collectors.toMap(
+                                        each -> each.getMetadata().getName(), each -> each));
+        Map<String, byte[]> files = secrets.get("taffrail-tls").getData();
+        X509Certificate node = certificate(files.get("tls.crt"));
+
+        node.verify(certificate(files.get("ca.crt")).getPublicKey());
+        assertThat(files).containsOnlyKeys("tls.crt", "tls.key", "ca.crt");
+        assertThat(node.getSubjectAlternativeNames())
+                .<Object>extracting(name -> name.get(1))
+                .contains(
+                        "taffrail.logs.svc", "*.taffrail-nodes.logs.svc", "b.example", "10.0.0.3");
+        assertThat(node.getSubjectX500Principal().getName()).isEqualTo("CN=taffrail.logs");
+        assertThat(text)
+                .contains("security.nodes: \"cert:taffrail.logs\"")
+                .doesNotContain("secretName: taffrail-ca", "insecure.listen");
+        assertThat(secrets.values())
+                .allSatisfy(
+                        each ->
+                                assertThat(each.getMetadata().getAnnotations())
+                                        .containsEntry("helm.sh/resource-policy", "keep"));
+    }
+
+    @Test
+    void eachPodAdvertisesTheAddressOfItsOwnService() throws IOException {
+        String text = Helm.template(GENERATE, OUTSIDE, "--set=kafka.outside.type=NodePort");
+        V1ServiceSpec third =
+                Manifest.parse(text).all(V1Service.class).stream()
+                        .filter(each -> each.getMetadata().getName().equals("taffrail-outside-2"))
+                        .findFirst()
+                        .orElseThrow()
+                        .getSpec();
+
+        assertThat(third.getSelector()).containsEntry("apps.kubernetes.io/pod-index", "2");
+        assertThat(third.getPorts().get(0).getNodePort()).isEqualTo(30094);
+        assertThat(text).contains("2) outside=10.0.0.3:30094 ;;", "containerPort: 9094");
+    }
+
+    @Test
+    void onlyTheJobReadsPasswords() throws IOException {
+        String text = Helm.template(GENERATE, USER);
+
+        assertThat(text)
+                .containsOnlyOnce("name: \"own\"")
+                .contains("passwordFile: /etc/taffrail-users/billing");
+        assertThat(Manifest.parse(text).only(V1Job.class).toString()).contains("name: own");
+    }
+
+    @Test
+    void refusesWhatCouldNotWork() {
+        Map.of(
+                        List.of(USER),
+                        "the nodes have no TLS",
+                        List.of(OUTSIDE),
+                        "TLS is not enforced",
+                        List.of(GENERATE, OUTSIDE, "--set=replicas=4"),
+                        "one address for each of the 4 pods",
+                        List.of(GENERATE, "--set=tls.secret=own,tls.principal=cert:a"),
+                        "remove tls.secret",
+                        List.of(GENERATE, "--set=upgradeCheck.preSync=true"),
+                        "cannot see the cluster",
+                        List.of(GENERATE, USER, "--set=users.billing.password=open"),
+                        "password")
+                .forEach(
+                        (options, reason) ->
+                                assertThatThrownBy(
+                                                () -> Helm.template(options.toArray(String[]::new)))
+                                        .hasMessageContaining(reason));
+    }
+}
