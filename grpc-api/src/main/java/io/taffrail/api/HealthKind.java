@@ -48,7 +48,8 @@ public enum HealthKind {
     KAFKA_BATCH_UNREADABLE,
     KAFKA_BATCH_LIMIT,
     CLIENT_CERTIFICATES_EXPIRING,
-    SECURITY_RELOAD_FAILING;
+    SECURITY_RELOAD_FAILING,
+    HOST_NOT_CERTIFIED;
 
     /** Returns the name in the API and in the metric. */
     public String label() {

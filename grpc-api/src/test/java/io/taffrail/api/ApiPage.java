@@ -17,6 +17,7 @@ import io.taffrail.api.v1.GroupServiceProto;
 import io.taffrail.api.v1.LogServiceProto;
 import io.taffrail.api.v1.QueueServiceProto;
 import io.taffrail.api.v1.RecordsProto;
+import io.taffrail.api.v1.SignInServiceProto;
 import io.taffrail.api.v1.TransactionServiceProto;
 import io.taffrail.model.LogError;
 import java.io.IOException;
@@ -37,6 +38,7 @@ final class ApiPage {
                     QueueServiceProto.getDescriptor(),
                     TransactionServiceProto.getDescriptor(),
                     AdminServiceProto.getDescriptor(),
+                    SignInServiceProto.getDescriptor(),
                     RecordsProto.getDescriptor());
 
     private static final String PACKAGE = "taffrail.v1.";

@@ -29,6 +29,7 @@ import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.config.KafkaListener;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -142,6 +143,7 @@ public final class Node implements AutoCloseable {
                                             onDeath))
                             : Optional.empty();
             broker.ifPresent(started::add);
+            security.ifPresent(secured -> secured.startReviews(threads.executors().timer()));
             security.ifPresent(
                     secured -> broker.ifPresent(each -> each.addNotices(secured::notices)));
             registerMetrics(environment);
@@ -181,13 +183,21 @@ public final class Node implements AutoCloseable {
                         config.security().get(),
                         config.limits().api().proxies(),
                         host,
+                        config.listen().kafka().stream()
+                                .flatMap(kafka -> kafka.listeners().stream())
+                                .filter(
+                                        each ->
+                                                each.protocols().stream()
+                                                        .anyMatch(KafkaListener.Protocol::hasTls))
+                                .map(each -> each.advertised().host())
+                                .toList(),
                         this::image,
                         directory::clusterId,
                         clock,
                         registry,
                         config.limits().memory());
         started.add(secured);
-        secured.start(threads.executors().timer(), threads.executors().notes());
+        secured.start(threads.executors().notes());
         return Optional.of(secured);
     }
 

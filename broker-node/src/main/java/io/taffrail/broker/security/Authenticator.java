@@ -158,8 +158,12 @@ final class Authenticator implements AutoCloseable {
         return tokens.filter(TokenVerifier::cannotFetchKeys).isPresent();
     }
 
-    /** Starts to fetch the issuer's keys if they are old. Call this regularly. */
-    void refreshOldKeys() {
+    /**
+     * Notes changed passwords, and starts to fetch the issuer's keys if they are old. Call this
+     * regularly.
+     */
+    void review() {
+        passwords.review();
         tokens.ifPresent(TokenVerifier::refreshOldKeys);
     }
 

@@ -42,6 +42,15 @@ final class Guesses implements AutoCloseable {
     /** Rest after a failure, as a multiple of its work. So guessers get a fifth of one core. */
     private static final int REST = 4;
 
+    /**
+     * Returns the key of a right password, or empty for a guess. Throws for a wrong one that is no
+     * guess.
+     */
+    @FunctionalInterface
+    interface Check {
+        Optional<UserKey> get() throws RefusedException;
+    }
+
     private record Source(String name, String network) {}
 
     private static final class Standing {
@@ -57,10 +66,7 @@ final class Guesses implements AutoCloseable {
         }
     }
 
-    private record Attempt(
-            Standing standing,
-            Supplier<Optional<UserKey>> check,
-            CompletableFuture<UserKey> result) {}
+    private record Attempt(Standing standing, Check check, CompletableFuture<UserKey> result) {}
 
     private final Clock clock;
     private final ExecutorService thread =
@@ -90,10 +96,7 @@ final class Guesses implements AutoCloseable {
      * @param full check that decides
      */
     synchronized CompletableFuture<UserKey> check(
-            String name,
-            InetAddress address,
-            Supplier<Optional<UserKey>> quick,
-            Supplier<Optional<UserKey>> full) {
+            String name, InetAddress address, Supplier<Optional<UserKey>> quick, Check full) {
         String network = networkOf(address);
         Source source = new Source(name, network);
         Standing former = sources.getIfPresent(source);
@@ -119,7 +122,13 @@ final class Guesses implements AutoCloseable {
             return failedFuture(overloaded("too many passwords wait for their check"));
         }
         Attempt attempt =
-                new Attempt(standing, () -> quick.get().or(full), new CompletableFuture<>());
+                new Attempt(
+                        standing,
+                        () -> {
+                            Optional<UserKey> key = quick.get();
+                            return key.isPresent() ? key : full.get();
+                        },
+                        new CompletableFuture<>());
         turns.computeIfAbsent(network, first -> new ArrayDeque<>()).add(attempt);
         standing.waiting++;
         waiting++;

@@ -33,6 +33,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSession;
 import org.slf4j.Logger;
@@ -47,8 +48,12 @@ public final class NodeSecurity implements AutoCloseable {
     private static final long REVIEW_MS = 250;
     private static final long RELOAD_MS = 1_000;
 
+    private static final String ADD_A_HOST =
+            "docs/install/security.md#renew-certificates-or-add-a-host";
+
     private final SecurityConfig config;
     private final String host;
+    private final List<String> kafkaHosts;
     private final Clock clock;
     private final Reloading<NodeTls> tls;
     private final TimedReader tlsFiles = new TimedReader("the TLS files", TimedReader.PATIENCE);
@@ -64,6 +69,7 @@ public final class NodeSecurity implements AutoCloseable {
      * Reads the configured files.
      *
      * @param host host that this node advertises to clients
+     * @param kafkaHosts hosts that it advertises to Kafka's clients with TLS
      * @param metadata returns this node's current metadata, once it serves calls
      * @param clusterId returns the id of the cluster, once this node has joined it
      * @throws IOException if a file cannot be used; the message is for the operator
@@ -72,6 +78,7 @@ public final class NodeSecurity implements AutoCloseable {
             SecurityConfig config,
             TrustedProxies proxies,
             String host,
+            List<String> kafkaHosts,
             Supplier<MetadataImage> metadata,
             Supplier<Optional<String>> clusterId,
             Clock clock,
@@ -80,6 +87,7 @@ public final class NodeSecurity implements AutoCloseable {
             throws IOException {
         this.config = config;
         this.host = host;
+        this.kafkaHosts = kafkaHosts;
         this.clock = clock;
         tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
         certificates = new ClientCertificates(config, () -> tls.get().authorities(), clock);
@@ -109,12 +117,21 @@ public final class NodeSecurity implements AutoCloseable {
         Gauge.builder("taffrail.tls.client.certificates.expiring", expiring::count)
                 .description("Subjects of clients whose certificates expire soon")
                 .register(registry);
+        Gauge.builder("taffrail.tls.uncertified.hosts", () -> uncertified(kafkaHosts).size())
+                .description(
+                        "Hosts that the node advertises to Kafka's clients, and its certificate lacks")
+                .register(registry);
         watchReload(registry, "tls", () -> !reloadProblem.isEmpty());
         watchReload(registry, "jwt.keys", authenticator::cannotFetchKeys);
         Gauge.builder("taffrail.tls.certificate.expiry", () -> tls.get().expiry().getEpochSecond())
                 .baseUnit("seconds")
                 .description("Unix time at which the certificate in use expires")
                 .register(registry);
+    }
+
+    private List<String> uncertified(List<String> hosts) {
+        CertifiedHosts certified = CertifiedHosts.of(shown().chain()[0]);
+        return hosts.stream().filter(each -> !certified.include(each)).distinct().toList();
     }
 
     private static void watchReload(
@@ -127,32 +144,46 @@ public final class NodeSecurity implements AutoCloseable {
     }
 
     /**
-     * Starts the periodic work, which ends with the executors.
+     * Starts to watch the files, which ends with the executor.
      *
-     * @param timer for tasks that do not block
      * @param files for tasks that read files
      */
-    public void start(ScheduledExecutorService timer, ScheduledExecutorService files) {
+    public void start(ScheduledExecutorService files) {
         LOG.info(
                 "TLS is on, with {}; the certificate expires at {}",
                 OpenSsl.isAvailable() ? OpenSsl.versionString() : "the JDK",
                 tls.get().expiry());
         tls.get().keyWarning().ifPresent(LOG::warn);
+        for (String lacking :
+                uncertified(Stream.concat(Stream.of(host), kafkaHosts.stream()).toList())) {
+            LOG.warn(
+                    "{} does not name the advertised host {}, so clients cannot connect through it: see {}",
+                    shown().file(),
+                    lacking,
+                    ADD_A_HOST);
+        }
         if (config.acceptsPlaintext()) {
             LOG.warn("callers without TLS may still do everything, until security.mode is enforce");
         }
         var unused =
-                timer.scheduleWithFixedDelay(
-                        this::review, REVIEW_MS, REVIEW_MS, TimeUnit.MILLISECONDS);
-        unused =
                 files.scheduleWithFixedDelay(
                         this::reload, RELOAD_MS, RELOAD_MS, TimeUnit.MILLISECONDS);
+    }
+
+    /**
+     * Starts the regular checks of calls and users, once the metadata can be read. They do not
+     * block.
+     */
+    public void startReviews(ScheduledExecutorService timer) {
+        var unused =
+                timer.scheduleWithFixedDelay(
+                        this::review, REVIEW_MS, REVIEW_MS, TimeUnit.MILLISECONDS);
     }
 
     private void review() {
         gate.review(clock.wallMs());
         accounts.cleanMetrics();
-        authenticator.refreshOldKeys();
+        authenticator.review();
     }
 
     private void reload() {
@@ -192,6 +223,15 @@ public final class NodeSecurity implements AutoCloseable {
                             "clients of the node on %s whose certificates expire soon: %d"
                                     .formatted(host, subjects),
                             "renew them. The node's log names each subject"));
+        }
+        // Taffrail's own clients let another broker forward their calls.
+        List<String> lacking = uncertified(kafkaHosts);
+        if (!lacking.isEmpty()) {
+            notices.add(
+                    HealthKind.HOST_NOT_CERTIFIED.problem(
+                            "the certificate of the node on %s lacks %s, where Kafka's clients connect"
+                                    .formatted(host, String.join(" and ", lacking)),
+                            "add that with 'taffrail security renew --add-hosts'"));
         }
         if (!reloadProblem.isEmpty()) {
             notices.add(cannotLoad("its changed TLS files"));

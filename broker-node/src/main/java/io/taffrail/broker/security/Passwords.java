@@ -43,6 +43,7 @@ final class Passwords implements AutoCloseable {
     private final HashFunction digest =
             Hashing.hmacSha256(ScramFunctions.salt(RANDOM_BYTES, random));
     private final Cache<String, Proved> proved;
+    private final FormerPasswords former;
 
     Passwords(
             Supplier<MetadataImage> metadata,
@@ -52,7 +53,13 @@ final class Passwords implements AutoCloseable {
         this.metadata = metadata;
         this.clusterId = clusterId;
         this.guesses = new Guesses(clock, cacheBytes / 2);
-        this.proved = CacheBuilder.newBuilder().maximumSize(cacheBytes / 2 / PROVED_BYTES).build();
+        this.proved = CacheBuilder.newBuilder().maximumSize(cacheBytes / 4 / PROVED_BYTES).build();
+        this.former = new FormerPasswords(cacheBytes / 4 / PROVED_BYTES);
+    }
+
+    /** Notes changed passwords. Call this regularly. */
+    void review() {
+        former.observe(metadata.get().access());
     }
 
     /** Returns the refusal of a wrong password, which does not say whether the user exists. */
@@ -95,15 +102,25 @@ final class Passwords implements AutoCloseable {
                 .filter(key -> key.isValidIn(metadata.get().access()));
     }
 
-    private Optional<UserKey> derive(String name, String password, HashCode given) {
+    private Optional<UserKey> derive(String name, String password, HashCode given)
+            throws RefusedException {
+        review();
+        boolean isFormer = false;
         for (Mechanism mechanism : Mechanism.values()) {
             Verifier verifier = verifierOf(name, mechanism);
-            Optional<UserKey> key =
-                    UserKey.ifAccepted(name, verifier, Scram.clientKey(verifier, password));
+            byte[] clientKey = Scram.clientKey(verifier, password);
+            Optional<UserKey> key = UserKey.ifAccepted(name, verifier, clientKey);
             if (key.isPresent()) {
                 proved.put(name, new Proved(given, key.get()));
                 return key;
             }
+            isFormer |=
+                    former.of(name, mechanism)
+                            .filter(old -> Scram.accepts(old, clientKey))
+                            .isPresent();
+        }
+        if (isFormer) {
+            throw wrong();
         }
         return Optional.empty();
     }
@@ -139,11 +156,18 @@ final class Passwords implements AutoCloseable {
     /** Completes as {@link #check} does. */
     CompletableFuture<UserKey> finishScram(
             String name, ScramExchange.Proof proof, InetAddress address) {
-        return guesses.check(
-                name,
-                address,
-                Optional::empty,
-                () -> proof.check().filter(key -> key.isValidIn(metadata.get().access())));
+        return guesses.check(name, address, Optional::empty, () -> checkProof(name, proof));
+    }
+
+    private Optional<UserKey> checkProof(String name, ScramExchange.Proof proof)
+            throws RefusedException {
+        review();
+        Optional<UserKey> key =
+                proof.check().filter(found -> found.isValidIn(metadata.get().access()));
+        if (key.isEmpty() && former.of(name, proof.mechanism()).flatMap(proof::check).isPresent()) {
+            throw wrong();
+        }
+        return key;
     }
 
     @Override

@@ -9,6 +9,7 @@ import com.ongres.scram.common.ServerFinalMessage;
 import com.ongres.scram.common.ServerFirstMessage;
 import com.ongres.scram.common.exception.ScramParseException;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Mechanism;
 import io.taffrail.model.access.Verifier;
 import java.util.Optional;
 import java.util.function.Function;
@@ -107,13 +108,22 @@ final class ScramExchange {
             this.proof = proof;
         }
 
+        Mechanism mechanism() {
+            return verifier.mechanism();
+        }
+
         /** Returns the user's key if the proof is right. */
         Optional<UserKey> check() {
+            return check(verifier);
+        }
+
+        /** Does the same for another verifier of this mechanism. */
+        Optional<UserKey> check(Verifier against) {
             byte[] signature =
                     ScramFunctions.clientSignature(
-                            Scram.of(verifier), Verifier.bytes(verifier.storedKey()), signed);
+                            Scram.of(against), Verifier.bytes(against.storedKey()), signed);
             // The proof is the client key XOR the signature, so the same step returns that key.
-            return UserKey.ifAccepted(user, verifier, ScramFunctions.clientProof(proof, signature));
+            return UserKey.ifAccepted(user, against, ScramFunctions.clientProof(proof, signature));
         }
 
         /** Returns the answer that proves the server to the client. Only for a right proof. */

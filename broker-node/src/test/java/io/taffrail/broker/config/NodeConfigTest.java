@@ -851,4 +851,41 @@ final class NodeConfigTest {
                                 .map(kafka -> kafka.listeners().get(0).advertised()))
                 .contains(new HostPort("a", 9092));
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+        127.0.0.1:1 | must begin with a name
+        a 127.0.0.1:1 advertised=b:2 | is neither advertise
+        a 127.0.0.1:1 security=tls | is not plaintext, ssl
+        a 127.0.0.1:1, a 127.0.0.1:2 | A name occurs twice
+        a 127.0.0.1:1, b 127.0.0.1:1 | its own port
+        a 127.0.0.1:1 security=sasl_plaintext | only a node with tls.certificate
+        a 0.0.0.0:1 advertise=b:2 | insecure.listen
+        """)
+    void namesTheMistakeInAListener(String listeners, String reason) {
+        assertThat(problems("kafka.listeners=" + listeners).toString()).contains(reason);
+    }
+
+    @Test
+    void aNodeServesKafkasClientsWithoutAnIdentityOnlyUntilItEnforcesTls() throws ConfigException {
+        String[] tls = {
+            "tls.certificate=c",
+            "tls.key=k",
+            "tls.ca=a",
+            "security.nodes=cert:n",
+            "kafka.listeners=a 127.0.0.1:1",
+            "security.mode=prefer"
+        };
+        assertThat(sets(tls).listen().kafka().orElseThrow().listeners().get(0).protocols())
+                .containsExactlyInAnyOrder(Protocol.PLAINTEXT, Protocol.SSL, Protocol.SASL_SSL);
+
+        tls[5] = "security.mode=enforce";
+        assertThat(sets(tls).listen().kafka().orElseThrow().listeners().get(0).protocols())
+                .containsExactlyInAnyOrder(Protocol.SSL, Protocol.SASL_SSL);
+        tls[4] += " security=plaintext";
+        assertThat(problems(tls).toString()).contains("this node enforces TLS");
+    }
 }

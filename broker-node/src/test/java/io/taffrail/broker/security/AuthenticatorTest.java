@@ -267,7 +267,7 @@ class AuthenticatorTest {
     void fetchesTheKeysBeforeTheFirstTokenNeedsThem() throws Exception {
         published = new CompletableFuture<>();
 
-        authenticator.refreshOldKeys();
+        authenticator.review();
 
         while (published.getNumberOfDependents() == 0) { // until the issuer is asked
             TimeUnit.MILLISECONDS.sleep(10);
@@ -280,7 +280,7 @@ class AuthenticatorTest {
         publish(new JWKSet());
         clock.advance(Duration.ofMinutes(5));
 
-        authenticator.refreshOldKeys();
+        authenticator.review();
 
         while (outcome(claims(), key).equals("token:s")) {
             TimeUnit.MILLISECONDS.sleep(10);

@@ -72,7 +72,10 @@ public final class SecretFile {
     public static String bearer(Path file) throws IOException {
         String token = text(file).strip();
         if (!token.matches("[!-~]+")) {
-            throw new IOException(file + " must contain one token and nothing else");
+            throw new IOException(
+                    file
+                            + (token.isEmpty() ? " is empty, but" : "")
+                            + " must contain one token and nothing else");
         }
         return "Bearer " + token;
     }

@@ -9,6 +9,7 @@ import java.util.function.Function;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
@@ -245,6 +246,11 @@ record Api<Q extends ApiMessage>(
                             0,
                             AlterPartitionReassignmentsRequestData::new,
                             AlterReassignmentsHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_REPLICA_LOG_DIRS,
+                            2,
+                            AlterReplicaLogDirsRequestData::new,
+                            AlterLogDirsHandler::answer),
                     new Api<>(
                             ApiKeys.ELECT_LEADERS,
                             2,

@@ -47,7 +47,7 @@ final class DescribeLogDirsHandler {
             DescribeLogDirsRequestData request, Call call) {
         DescribeLogDirsHandler handler = new DescribeLogDirsHandler(request, call);
         DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
-        return handler.directory()
+        return directory(call)
                 .thenCompose(
                         directory ->
                                 call.topology()
@@ -60,7 +60,8 @@ final class DescribeLogDirsHandler {
                                         KafkaErrors.ofCluster(Failures.of(thrown)).code()));
     }
 
-    private CompletableFuture<DescribeLogDirsResult> directory() {
+    /** Returns the directory of this broker, without its replicas. */
+    static CompletableFuture<DescribeLogDirsResult> directory(Call call) {
         if (!call.peers().areBrokers()) {
             return completedFuture(new DescribeLogDirsResult().setLogDir("/taffrail"));
         }

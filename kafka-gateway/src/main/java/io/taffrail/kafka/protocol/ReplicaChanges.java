@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Steps that AlterPartitionReassignments and ElectLeaders share. */
+/** Steps that the requests for moves of replicas and for elections share. */
 final class ReplicaChanges {
     /** Limit of ReassignPartitions and of ElectLeaders. */
     static final int PARTITIONS_IN_A_CALL = 10_000;

@@ -8,6 +8,7 @@ import java.util.Map;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -53,6 +54,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.AlterClientQuotasResponse;
 import org.apache.kafka.common.requests.AlterConfigsResponse;
 import org.apache.kafka.common.requests.AlterPartitionReassignmentsResponse;
+import org.apache.kafka.common.requests.AlterReplicaLogDirsResponse;
 import org.apache.kafka.common.requests.AlterUserScramCredentialsResponse;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
@@ -201,6 +203,8 @@ public final class RequestMetrics {
             case ALTER_PARTITION_REASSIGNMENTS ->
                     new AlterPartitionReassignmentsResponse(
                             (AlterPartitionReassignmentsResponseData) response);
+            case ALTER_REPLICA_LOG_DIRS ->
+                    new AlterReplicaLogDirsResponse((AlterReplicaLogDirsResponseData) response);
             case ELECT_LEADERS -> new ElectLeadersResponse((ElectLeadersResponseData) response);
             case CONSUMER_GROUP_HEARTBEAT ->
                     new ConsumerGroupHeartbeatResponse(

@@ -15,6 +15,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -63,6 +64,8 @@ final class KafkaInputs {
         response.read(new ByteBufferAccessor(bytes.flip()), version);
         if (response instanceof DescribeAclsResponseData acls) {
             acls.resources().clear(); // Kafka's parser refuses random kinds of resources
+        } else if (response instanceof DeleteAclsResponseData acls) {
+            acls.filterResults().forEach(each -> each.matchingAcls().clear());
         }
         return response;
     }
@@ -97,6 +100,7 @@ final class KafkaInputs {
             case "INT16" -> (short) random.nextInt(-1, 3);
             case "INT32" -> random.nextInt(-1, 1_000);
             case "INT64" -> random.nextLong();
+            case "FLOAT64" -> random.nextDouble();
             case "UUID" -> new Uuid(random.nextLong(), random.nextLong());
             case "STRING" -> "n" + random.nextInt(100);
             case "BYTES" -> ByteBuffer.wrap(Mutations.random(8, random));
