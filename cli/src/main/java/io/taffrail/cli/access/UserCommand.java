@@ -61,8 +61,8 @@ public final class UserCommand {
         private CommandSpec spec;
 
         @Parameters(
-                paramLabel = "NAME",
-                description = "Name of the user. Its principal in rules and quotas is token:NAME.")
+                paramLabel = "USER",
+                description = "Name of the user. Its principal in rules and quotas is token:USER.")
         private String text;
 
         String checked() {
@@ -96,7 +96,7 @@ public final class UserCommand {
     static final class Jobs {
         @Option(
                 names = "--read",
-                paramLabel = "TOPIC",
+                paramLabel = "TOPIC[*]",
                 split = ",",
                 description =
                         "Let the user read these topics. A * at the end matches all with this prefix.")
@@ -104,17 +104,17 @@ public final class UserCommand {
 
         @Option(
                 names = "--write",
-                paramLabel = "TOPIC",
+                paramLabel = "TOPIC[*]",
                 split = ",",
                 description = "Let the user write to these topics.")
         private List<String> write = List.of();
 
         @Option(
                 names = {"-g", "--group"},
-                paramLabel = "GROUP",
+                paramLabel = "GROUP[*]",
                 split = ",",
                 description =
-                        "Let the user join these groups, and use them in transactions. Default: with --read, the group NAME.")
+                        "Let the user join these groups, and use them in transactions. Default: with --read, the group USER.")
         private List<String> groups = List.of();
 
         @Option(
@@ -135,7 +135,7 @@ public final class UserCommand {
     @Command(
             name = "create",
             description = {
-                "Create a user with the rules that its jobs need, and print its token NAME:PASSWORD.",
+                "Create a user with the rules that its jobs need, and print its token USER:PASSWORD.",
                 "Redirect the token to a file, because the cluster cannot show it again."
             })
     void create(

@@ -161,14 +161,12 @@ public final class ApplyCommand implements Callable<Integer> {
                         || !wanted.quotas().isEmpty()
                         || !wanted.users().isEmpty();
         UserDifference users = new UserDifference(wanted, RemoteAdmin.of(admin));
+        // Describing it needs a permission.
+        AccessPolicy access =
+                namesAccess ? TaffrailClient.await(admin.describeAccess()) : AccessPolicy.EMPTY;
         List<Change> changes =
-                Difference.between(
-                        wanted.withMoreRules(users.rules()),
-                        topics,
-                        queues,
-                        namesAccess
-                                ? TaffrailClient.await(admin.describeAccess())
-                                : AccessPolicy.EMPTY); // it needs a permission
+                Difference.between(wanted.withMoreRules(users.rules()), topics, queues, access);
+        users.warnOfFurtherRules(access, warning -> warnAt(warning.line(), warning.value()));
         changes.addAll(users.passwords(warning -> warnAt(warning.line(), warning.value())));
         warnOfTopics(wanted, topics);
         Changer changer = new Changer(RemoteAdmin.of(admin));

@@ -9,13 +9,18 @@ import io.taffrail.cli.apply.Wanted.At;
 import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.User;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Finder of what a cluster lacks of the users in a file. Its methods throw the cluster's refusal.
@@ -33,6 +38,31 @@ record UserDifference(Wanted wanted, RemoteAdmin admin) {
                                         .stream()
                                         .map(rule -> new At<>(user.line(), rule)))
                 .toList();
+    }
+
+    /**
+     * Warns of rules that a user keeps although the file does not grant them, as after an edit that
+     * was meant to take them away.
+     */
+    void warnOfFurtherRules(AccessPolicy present, Consumer<At<String>> warnings) {
+        Set<AccessRule> named =
+                Stream.concat(rules().stream(), wanted.rules().stream())
+                        .map(At::value)
+                        .collect(Collectors.toSet());
+        Map<NamePattern, List<AccessRule>> further =
+                present.rules().stream()
+                        .filter(rule -> !named.contains(rule))
+                        .collect(Collectors.groupingBy(AccessRule::principal));
+        for (At<Wanted.User> at : wanted.users()) {
+            for (AccessRule rule :
+                    further.getOrDefault(User.principalOf(at.value().name()), List.of())) {
+                warnings.accept(
+                        new At<>(
+                                at.line(),
+                                "user %s keeps the rule '%s', which this file does not grant. Add it here, or remove it with 'taffrail acl remove'"
+                                        .formatted(at.value().name(), rule)));
+            }
+        }
     }
 
     private String topicOf(String queue) {

@@ -35,7 +35,7 @@ final class PlanText {
         List<String> lines = new ArrayList<>(nodes(request.survivors()).lines());
         lines.add("");
         lines.add(
-                "Node %d becomes the only controller. Changes of settings, rules and quotas after %s are lost."
+                "Node %d becomes the only controller. Changes of settings, users, rules and quotas after %s are lost."
                         .formatted(
                                 request.newestController().nodeId(),
                                 Instant.ofEpochMilli(review.metadataTimeMs())

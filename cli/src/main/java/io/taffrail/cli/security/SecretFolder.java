@@ -101,7 +101,7 @@ public record SecretFolder(Path path) {
                     key("ca")
                             + " does not exist: name the folder that 'taffrail security init' has written with --dir");
         }
-        TlsIdentity own = TlsIdentity.read(certificate("ca"), key("ca"));
+        TlsIdentity own = ownerOfKey();
         Instant end = own.chain()[0].getNotAfter().toInstant();
         if (end.isBefore(Instant.now())) {
             throw new CommandFailedException(
@@ -111,8 +111,21 @@ public record SecretFolder(Path path) {
         return new Authority(own.chain()[0], own.key());
     }
 
-    /** Returns the certificates that an authority has issued, by the names of their files. */
-    Map<String, X509Certificate> issuedBy(Authority authority) throws IOException {
+    /** Finds the CA of ca.key. While the CA is replaced, ca.pem has two. */
+    private TlsIdentity ownerOfKey() throws IOException {
+        for (String one : SecretFile.text(certificate("ca")).split("(?=-----BEGIN CERTIFICATE)")) {
+            try {
+                return TlsIdentity.of(
+                        new Pem(certificate("ca").toString(), one), Pem.read(key("ca")));
+            } catch (IOException e) {
+                // The next one may fit.
+            }
+        }
+        return TlsIdentity.read(certificate("ca"), key("ca")); // which says why none does
+    }
+
+    /** Returns the certificates of nodes and clients, by the names of their files. */
+    Map<String, X509Certificate> certificates() throws IOException {
         Map<String, X509Certificate> found = new TreeMap<>();
         try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "*.pem")) {
             for (Path file : files) {
@@ -126,7 +139,7 @@ public record SecretFolder(Path path) {
                 }
             }
         }
-        found.values().removeIf(certificate -> !authority.hasIssued(certificate));
+        found.values().removeIf(certificate -> certificate.getBasicConstraints() >= 0);
         return found;
     }
 }

@@ -242,7 +242,16 @@ public final class SecurityCommand {
         Duration validity = common.validity();
         SecretFolder folder = new SecretFolder(given.path);
         Authority authority = folder.authority();
-        Map<String, X509Certificate> issued = folder.issuedBy(authority);
+        Map<String, X509Certificate> issued = folder.certificates();
+        for (String name : List.copyOf(issued.keySet())) {
+            if (!authority.hasIssued(issued.get(name))) {
+                issued.remove(name);
+                streams.err()
+                        .warn(
+                                "%s is from another CA, so it is not renewed. To replace it, delete it and its key, and run 'taffrail security issue'"
+                                        .formatted(folder.certificate(name)));
+            }
+        }
         if (!issued.containsKey(NODE)) {
             throw new CommandFailedException(
                     "%s is missing, or not from the CA in %s"
@@ -285,10 +294,10 @@ public final class SecurityCommand {
     @Command(
             name = "issue",
             description =
-                    "Create a certificate for a client, whose principal is cert:NAME. It overwrites nothing.")
+                    "Create a certificate for a client, whose principal is cert:CLIENT. It overwrites nothing.")
     void issue(
             @Parameters(
-                            paramLabel = "NAME",
+                            paramLabel = "CLIENT",
                             description = "Name of the client, and of its two files.")
                     String name,
             @Mixin Folder given,
@@ -296,15 +305,17 @@ public final class SecurityCommand {
             throws IOException {
         common.require(
                 name.matches("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}"),
-                "NAME has 1 to 64 letters, digits and any of . _ @ -, and begins with a letter or digit");
+                "CLIENT has 1 to 64 letters, digits and any of . _ @ -, and begins with a letter or digit");
         common.require(
                 !List.of("ca", NODE, ADMIN).contains(name),
-                "ca, node and admin are the names of the cluster's own certificates: choose another NAME");
+                "ca, node and admin are the names of the cluster's own certificates: choose another CLIENT");
         Duration validity = common.validity();
         SecretFolder folder = new SecretFolder(given.path);
         Authority authority = folder.authority();
         List<Path> files = List.of(folder.certificate(name), folder.key(name));
-        folder.requireAbsent(files, "Choose another NAME, or use 'taffrail security renew'");
+        folder.requireAbsent(
+                files,
+                "Use 'taffrail security renew', or delete the certificate and its key to get new ones");
         X509Certificate certificate = create(folder, authority, name, List.of(), validity);
         report(
                 common,

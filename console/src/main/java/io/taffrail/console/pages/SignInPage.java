@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.console.pages;
 
+import io.taffrail.client.TaffrailClient;
 import io.taffrail.console.live.Sessions;
 import io.taffrail.console.web.Exchange;
 import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.Refusal;
 import io.taffrail.console.web.Site;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.Rights;
 import java.io.IOException;
 import java.util.Map;
 
@@ -25,10 +30,11 @@ record SignInPage(Sessions sessions) {
     /** Answers a request for signing in or out. Returns false if it asks for something else. */
     boolean serve(Exchange exchange, Frame frame) throws IOException {
         if (exchange.path().equals(Site.SIGN_IN) && exchange.isPost()) {
-            exchange.setCookie(
-                    COOKIE, sessions.signIn(tokenIn(exchange.form()), exchange.client()));
+            String id = sessions.signIn(tokenIn(exchange.form()), exchange.client());
+            exchange.setCookie(COOKIE, id);
             sessions.end(exchange.cookie(COOKIE));
-            exchange.redirect(Format.link(local(exchange.query().raw("next"))));
+            String next = local(exchange.query().raw("next"));
+            exchange.redirect(Format.link(next.equals("/") && !seesCluster(id) ? "/topics" : next));
         } else if (exchange.path().equals(Site.SIGN_IN)) {
             exchange.html(
                     200,
@@ -43,6 +49,16 @@ record SignInPage(Sessions sessions) {
         return true;
     }
 
+    private boolean seesCluster(String id) {
+        return sessions.find(id)
+                .map(session -> TaffrailClient.await(session.client().admin().describeCaller()))
+                .filter(
+                        caller ->
+                                new Rights(caller.rules(), caller.quota())
+                                        .allows(Permission.onCluster(Operation.DESCRIBE)))
+                .isPresent();
+    }
+
     /** Accepts a user's whole token in the place of its password, too. */
     private static String tokenIn(Parameters form) {
         String secret =
@@ -50,6 +66,11 @@ record SignInPage(Sessions sessions) {
                         .strip()
                         .replaceFirst("(?i)^(Authorization:\\s*)?Bearer\\s+", "");
         String user = form.raw("user").strip();
+        if (!(user + secret).matches("[!-~]+")) {
+            throw new Refusal(
+                    400,
+                    "A name, password or token must have only printable ASCII characters, and no spaces. Others work only with Kafka's clients.");
+        }
         return user.isEmpty() || secret.startsWith(user + ":") ? secret : user + ":" + secret;
     }
 
