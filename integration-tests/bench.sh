@@ -9,7 +9,7 @@
 #   bench.sh compare [options]     Taffrail and Kafka in turn; --help lists the options
 #   bench.sh clients [options]     the Python, Go and Node packages beside Kafka's clients; --help lists the options
 #   bench.sh queues [PART...]      work queues beside Kafka's share groups and NATS JetStream; --help lists the parts
-#   bench.sh security [FLOOD...]   what TLS and permissions cost; a client beside floods
+#   bench.sh security [PART...]    "costs" of TLS, passwords and permissions; a client beside floods
 #   bench.sh console               the console: a killed node, and lists of 10,000 partitions and 1,000 groups
 #   bench.sh tier [PART...]        tiered storage on SeaweedFS; --help lists the parts and options
 #   bench.sh jmh [pattern] [...]   JMH's own command line; -h lists the options

@@ -84,6 +84,33 @@ class ConsoleSignInIT {
     }
 
     @Test
+    void aPasswordSignsInAndNoPageShowsIt() throws Exception {
+        String password = node.addUser("auditor");
+        node.allow("token:auditor describe cluster");
+        Page page = chromium.open(console.url());
+        page.navigate("/access");
+        page.fill("[name=user]", "auditor");
+        page.fill("[name=token]", password);
+        page.press("[name=token]", "Enter");
+
+        expect(page.locator("#users"))
+                .containsText(
+                        Pattern.compile(
+                                "auditor.*SCRAM-SHA-256.*describe cluster", Pattern.DOTALL));
+        assertThat(page.content() + page.url()).doesNotContain(password);
+    }
+
+    @Test
+    void aUserWhoMayNotSeeTheClusterBeginsAtItsTopics() throws Exception {
+        Page page = chromium.open(console.url());
+        page.navigate("/");
+
+        signIn(page, node.user("newcomer"));
+
+        expect(page.locator("h1")).hasText("Topics");
+    }
+
+    @Test
     void aUserSeesAndDoesOnlyWhatTheBrokersAllow() throws Exception {
         Page page = chromium.open(console.url());
         page.navigate("/topics?sort=size");

@@ -3,8 +3,9 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.gateway.KafkaVisit;
 import io.taffrail.manual.Page;
-import io.taffrail.node.Command;
+import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,13 +22,13 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the blocks of docs/install/three-machines.md and docs/install/users.md on one machine. */
-@Timeout(value = 300, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-@Tag("soak") // three nodes, and a JVM for each of a dozen commands
+@Timeout(value = 480, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("clients")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "each node has an address of its own on loopback")
 class NewClusterGuideIT {
     private static final Path MACHINES = Path.of("../../docs/install/three-machines.md");
     private static final Path USERS = Path.of("../../docs/install/users.md");
-    private static final Pattern PORT = Pattern.compile("\\b965[012]\\b");
+    private static final Pattern PORT = Pattern.compile("\\b(965[012]|9092)\\b");
 
     private final List<Page.Block> unused = new ArrayList<>();
 
@@ -37,7 +38,7 @@ class NewClusterGuideIT {
     @BeforeEach
     void open() throws IOException {
         shell = new GuideShell(MACHINES, folder);
-        Command.of("sh", "-c", "openssl version && xxd -v").runToInstall();
+
         unused.addAll(Page.read(MACHINES).blocks());
         unused.addAll(Page.read(USERS).blocks());
         Files.createDirectory(folder.resolve("etc"));
@@ -49,54 +50,72 @@ class NewClusterGuideIT {
     }
 
     @Test
-    void anAdministratorStartsASecuredClusterAndAddsUsersWhoMayOnlyRead() throws IOException {
-        run("-keyout ca.key");
-        // The page adds tokens later. Having them from the start saves a restart of all nodes.
-        run("genrsa");
-        shell.run("cp jwks.json etc");
-        configureNodes(take("yaml", "node.id") + take("yaml", "jwt.issuer"));
-        run("systemctl enable");
-        // The last line has a duration, which varies.
-        assertPrints("cluster health", take("text", "healthy").split("stored", -1)[0]);
-
-        run("/CN=alice");
-        assertPrints("--profile alice", take("output", "hello"));
-        assertMayNotWrite("cert:alice", "--profile alice");
+    void anAdministratorStartsASecuredClusterWhoseUsersSignInWithEveryClient() throws Exception {
+        assertPrints("security init", take("output", "copy them"));
+        startNodes();
+        assertPrints("cluster health", take("text", "healthy"));
+        assertPrints("user create billing ", take("output", "created the user"));
+        assertPrints("billing.yaml", take("output", "hello"));
+        assertThat(
+                        shell.run(
+                                "taffrail produce orders --message no --token-file billing.token || true"))
+                .contains("token:billing lacks the permission write topic:orders");
         assertPrints("acl check", take("output", "allowed by"));
+        assertPrints("security issue", "hello");
 
-        assertPrints("bob.token", "hello");
-        assertMayNotWrite("token:bob", "--token-file bob.token");
+        shell.run("taffrail acl add cert:alice write topic:invoices");
+        KafkaVisit kafka =
+                new KafkaVisit(folder, new HostPort("127.0.0.10", shell.address("9092").port()));
+        List<String> written = kafka.writeInvoices();
+        kafka.moveInvoices();
+        assertThat(shell.run("taffrail consume invoices --until-end").lines())
+                .containsOnlyOnceElementsOf(written);
+
+        String password =
+                Files.readString(folder.resolve("billing.token"))
+                        .strip()
+                        .substring("billing:".length());
+        assertThat(run("billing-2")).contains("read group:billing");
+        assertPrints("user delete", "deleted the user billing with 4 rules");
         run("quota set");
-
+        assertThat(shell.run("cat node-?.log")).doesNotContain(password).doesNotContain("ERROR");
         assertThat(unused).as("blocks that no test runs").isEmpty();
     }
 
-    /** Makes the three files as the page says, and a {@code systemctl} that starts their nodes. */
-    private void configureNodes(String first) throws IOException {
-        for (int id = 0; id < 3; id++) {
+    /**
+     * Starts two nodes in folders of their own, and one as the service. Each listens only on its
+     * own address.
+     */
+    private void startNodes() throws IOException {
+        for (String file : List.of("secrets/node.yaml", "secrets/client.yaml")) {
             Files.writeString(
-                    folder.resolve("node-" + id + ".yaml"),
-                    first.replace("node.id: 0", "node.id: " + id)
-                            .replace("listen: 127.0.0.10", "listen: 127.0.0.1" + id)
-                            .replace("/var/lib/taffrail", "data-" + id));
+                    folder.resolve(file), localised(Files.readString(folder.resolve(file))));
+        }
+        String own =
+                localised(
+                        " --set api.listen=0.0.0.0:9650 --set raft.listen=0.0.0.0:9651 --set http.listen=0.0.0.0:9652");
+        String start =
+                take("sh", "taffrail server").strip().replace("secrets/", "../secrets/") + own;
+        for (int id = 0; id < 2; id++) {
+            shell.run(
+                    "mkdir %d; (cd %1$d; exec %s) > node-%1$d.log 2>&1 &"
+                            .formatted(
+                                    id,
+                                    start.replace("id=0", "id=" + id)
+                                            .replace("0.0.0.0", "127.0.0.1" + id)));
         }
         shell.run(
-                """
-                systemctl() {
-                  for id in 0 1 2; do
-                    taffrail server --config node-$id.yaml > node-$id.log 2>&1 &
-                  done
-                }""");
+                ("systemctl() { taffrail server --config etc/taffrail.yaml"
+                                + own
+                                + " > node-2.log 2>&1 & }\n"
+                                + take("sh", "systemctl enable"))
+                        .replace("0.0.0.0", "127.0.0.12")
+                        .replace("/var/lib/taffrail", "data-2"));
     }
 
     /** Allows other lines in between, because the shell also returns stderr. */
     private void assertPrints(String text, String expected) throws IOException {
         assertThat(run(text).lines()).containsSubsequence(expected.lines().toList());
-    }
-
-    private void assertMayNotWrite(String principal, String options) throws IOException {
-        assertThat(shell.run("taffrail produce orders --message no " + options + " || true"))
-                .contains(principal + " lacks the permission write topic:orders");
     }
 
     private String run(String text) throws IOException {
@@ -112,7 +131,11 @@ class NewClusterGuideIT {
                         .toList();
         assertThat(found).as("%s blocks with '%s'", language, text).hasSize(1);
         unused.remove(found.get(0));
-        return PORT.matcher(found.get(0).code())
+        return localised(found.get(0).code());
+    }
+
+    private String localised(String text) {
+        return PORT.matcher(text)
                 .replaceAll(port -> "" + shell.address(port.group()).port())
                 .replace("10.0.0.", "127.0.0.")
                 .replace("/etc/taffrail", folder.resolve("etc").toString())

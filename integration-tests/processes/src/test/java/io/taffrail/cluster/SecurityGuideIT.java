@@ -27,7 +27,7 @@ class SecurityGuideIT {
     @BeforeEach
     void open() throws IOException {
         shell = new GuideShell(Path.of("../..", "docs/install/security.md"), folder);
-        Command.of("sh", "-c", "openssl version && curl --version").runToInstall();
+        Command.of("sh", "-c", "curl --version").runToInstall();
     }
 
     @AfterEach
@@ -38,11 +38,11 @@ class SecurityGuideIT {
     @Test
     void securesARunningClusterAndReplacesItsCa() throws Exception {
         shell.next("roll()");
-        shell.next("openssl");
+        shell.next("security init");
         try (Workload plain = work("plain", Credentials.NONE)) {
             shell.next("security.mode: accept");
             assertThat(shell.next("acl add"))
-                    .contains("allowed by the rule: cert:billing admin topic:orders*");
+                    .contains("allowed by the rule: token:billing admin topic:orders*");
             shell.next("prefer");
             assertWhole(plain);
         }
@@ -50,18 +50,18 @@ class SecurityGuideIT {
                 work(
                                 "orders",
                                 Credentials.NONE
-                                        .withCa(folder.resolve("trusted.pem"))
-                                        .withCertificate(
-                                                folder.resolve("billing.pem"),
-                                                folder.resolve("billing.key")))
+                                        .withCa(folder.resolve("secrets/ca.pem"))
+                                        .withTokenFile(folder.resolve("billing.token")))
                         .withGroup()) {
             shell.next("enforce");
             assertThat(shell.next("--profile billing"))
                     .contains(
                             "this node serves only TLS",
-                            "cert:billing lacks the permission create topic:salaries",
+                            "token:billing lacks the permission create topic:salaries",
                             "\"audit\":\"refusal\"");
-            shell.next("authority ca-2");
+            assertThat(shell.next("security renew")).contains("logs.example.com");
+            shell.next("--out new");
+            shell.next("new/ca.pem");
             secured.awaitProgress();
 
             // This node knows only the new CA. It gets ready only if Raft and the API of the others

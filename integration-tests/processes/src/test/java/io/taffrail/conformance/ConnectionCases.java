@@ -84,6 +84,17 @@ record ConnectionCases(Run run) {
     }
 
     @Case(alone = true)
+    void aPasswordIdentifiesAClient() throws Exception {
+        SecuredNode node = run.stage().secured();
+        node.createTopics(run.name());
+        node.allow("token:%s write topic:%1$s".formatted(run.name()));
+
+        connect(node, node.user(run.name())).send(Client.texts(List.of("signed in")));
+
+        assertThat(judgeOf(node).values(run.name(), 0)).containsExactly("signed in");
+    }
+
+    @Case(alone = true)
     void certificatesComeFromMemory() throws Exception {
         SecuredNode node = run.stage().secured();
         node.createTopics(run.name());

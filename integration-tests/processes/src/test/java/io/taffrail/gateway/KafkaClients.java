@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.gateway;
 
+import io.taffrail.client.Credentials;
 import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,12 +46,31 @@ record KafkaClients(Map<String, Object> common) {
     }
 
     KafkaClients withPassword(String token) {
+        return withUser("PLAIN", "any", token);
+    }
+
+    KafkaClients withUser(String mechanism, String name, String password) {
         return with(
                 "sasl.mechanism",
-                "PLAIN",
+                mechanism,
                 "sasl.jaas.config",
-                "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"any\" password=\"%s\";"
-                        .formatted(token));
+                "org.apache.kafka.common.security.%sLoginModule required username=\"%s\" password=\"%s\";"
+                        .formatted(
+                                mechanism.equals("PLAIN") ? "plain.Plain" : "scram.Scram",
+                                name,
+                                password));
+    }
+
+    KafkaClients withCertificate(Credentials own) throws IOException {
+        return with(
+                "security.protocol",
+                "SSL",
+                "ssl.keystore.type",
+                "PEM",
+                "ssl.keystore.certificate.chain",
+                Files.readString(own.tlsCert().orElseThrow()),
+                "ssl.keystore.key",
+                Files.readString(own.tlsKey().orElseThrow()));
     }
 
     Admin admin() {

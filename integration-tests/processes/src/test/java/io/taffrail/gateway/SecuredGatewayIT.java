@@ -31,6 +31,7 @@ import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 class SecuredGatewayIT {
     private static final HostPort IN_NODE = FreePorts.next();
+    private static final HostPort MESH = FreePorts.next();
 
     @TempDir private static Path folder;
     private static SecuredNode node;
@@ -52,7 +54,13 @@ class SecuredGatewayIT {
 
     @BeforeAll
     static void start() throws Exception {
-        node = SecuredNode.start(folder, NodeProcess.SHORT_LIVED, "kafka.listen=" + IN_NODE);
+        node =
+                SecuredNode.start(
+                        folder,
+                        NodeProcess.SHORT_LIVED,
+                        "kafka.listen=" + IN_NODE,
+                        "kafka.listeners=mesh %s advertise=localhost:%d security=sasl_plaintext, far %s advertise=far.example:1"
+                                .formatted(MESH, MESH.port(), FreePorts.next()));
         node.createTopics("shop", "salaries");
         node.allow(
                 "token:shop read topic:shop",
@@ -174,9 +182,28 @@ class SecuredGatewayIT {
                 () ->
                         node.process()
                                 .log()
-                                .contains(
-                                        "failed to authenticate: sasl.mechanism is SCRAM-SHA-256"));
+                                .contains("failed to authenticate: sasl.mechanism is GSSAPI"));
         assertThat(node.process().log()).doesNotContain("mistyped");
+    }
+
+    @Test
+    void aHostThatTheCertificateLacksShowsInHealthAMetricAndTheLog() throws Exception {
+        Credentials admin = node.administrator();
+        Taffrail taffrail =
+                new Taffrail(Files.createDirectory(folder.resolve("health")), node.process().api());
+        Deadline.await(
+                "health names the host",
+                () ->
+                        taffrail.runHere(
+                                        "cluster",
+                                        "health",
+                                        "--tls-ca=" + admin.tlsCa().orElseThrow(),
+                                        "--tls-cert=" + admin.tlsCert().orElseThrow(),
+                                        "--tls-key=" + admin.tlsKey().orElseThrow())
+                                .out()
+                                .contains("lacks far.example, where Kafka's clients connect"));
+        assertThat(node.process().metric("taffrail_tls_uncertified_hosts")).isEqualTo(1);
+        assertThat(node.process().log()).contains("does not name the advertised host far.example");
     }
 
     @Test
@@ -270,6 +297,31 @@ class SecuredGatewayIT {
             assertThat(names).isNotDone();
         } finally {
             anonymous.close(Duration.ZERO);
+        }
+    }
+
+    private static KafkaClients inNode() {
+        return tls.with("bootstrap.servers", IN_NODE.toString());
+    }
+
+    @Nested
+    class Users extends KafkaUserTests {
+        Users() {
+            super(SecuredGatewayIT.node, SecuredGatewayIT.inNode(), tls, MESH);
+        }
+    }
+
+    @Nested
+    class Access extends KafkaAccessTests {
+        Access() {
+            super(SecuredGatewayIT.node, inNode());
+        }
+    }
+
+    @Nested
+    class EveryRequest extends RequestWalkTests {
+        EveryRequest() {
+            super(SecuredGatewayIT.node, MESH);
         }
     }
 }

@@ -32,7 +32,7 @@ record SignIns(HostPort address, SocketFactory sockets) {
                                         wire.call(
                                                 ApiKeys.SASL_HANDSHAKE,
                                                 handshake,
-                                                fields("mechanism", "SCRAM-SHA-256"))))
+                                                fields("mechanism", "GSSAPI"))))
                         .isEqualTo(Errors.UNSUPPORTED_SASL_MECHANISM);
             }
             for (int version : handshake == 0 ? List.of(0) : versions(ApiKeys.SASL_AUTHENTICATE)) {

@@ -31,6 +31,7 @@ import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -354,8 +355,101 @@ final class TopicSteps {
         settle();
     }
 
+    /** Neither side checks identities. */
+    private void askForAccess() throws IOException {
+        twins.ask(
+                ApiKeys.CREATE_ACLS,
+                fields(
+                        "creations",
+                        fields(
+                                "resource_type",
+                                2,
+                                "resource_name",
+                                "a",
+                                "resource_pattern_type",
+                                3,
+                                "principal",
+                                "User:a",
+                                "host",
+                                "*",
+                                "operation",
+                                3,
+                                "permission_type",
+                                3)));
+        twins.ask(
+                ApiKeys.DELETE_ACLS,
+                fields(
+                        "filters",
+                        fields(
+                                "resource_type_filter",
+                                1,
+                                "pattern_type_filter",
+                                1,
+                                "operation",
+                                1,
+                                "permission_type",
+                                1)));
+        twins.ask(
+                ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, fields("users", fields("name", "absent")));
+        twins.ask(
+                ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+                fields("deletions", fields("name", "absent", "mechanism", random.nextInt(3))));
+        twins.ask(ApiKeys.DESCRIBE_CLIENT_QUOTAS, fields());
+        twins.ask(
+                ApiKeys.ALTER_CLIENT_QUOTAS,
+                fields(
+                        "entries",
+                        fields(
+                                "entity",
+                                fields("entity_type", "user", "entity_name", "a"),
+                                "ops",
+                                fields(
+                                        "key",
+                                        "producer_byte_rate",
+                                        "value",
+                                        0.0,
+                                        "remove",
+                                        true))));
+    }
+
+    private void changeReplicas(String topic) throws IOException {
+        twins.ask(
+                ApiKeys.ELECT_LEADERS,
+                fields(
+                        "timeout_ms",
+                        Requests.TIMEOUT_MS,
+                        "election_type",
+                        random.nextInt(2),
+                        "topic_partitions",
+                        fields("topic", topic, "partitions", anyPartition())));
+        twins.ask(
+                ApiKeys.ALTER_REPLICA_LOG_DIRS,
+                fields(
+                        "dirs",
+                        fields(
+                                "path",
+                                "/absent",
+                                "topics",
+                                fields("name", topic, "partitions", 0))));
+        List<Integer> replicas =
+                Arrays.asList(null, List.of(0), List.of(0, 0), List.of(7)).get(random.nextInt(4));
+        twins.ask(
+                ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+                fields(
+                        "timeout_ms",
+                        Requests.TIMEOUT_MS,
+                        "topics",
+                        fields(
+                                "name",
+                                topic,
+                                "partitions",
+                                fields("partition_index", anyPartition(), "replicas", replicas))));
+    }
+
     private void describe(String topic) throws Exception {
-        switch (random.nextInt(7)) {
+        switch (random.nextInt(9)) {
+            case 7 -> askForAccess();
+            case 8 -> changeReplicas(topic);
             case 0 ->
                     twins.ask(
                             ApiKeys.API_VERSIONS,

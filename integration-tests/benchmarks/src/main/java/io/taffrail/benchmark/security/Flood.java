@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.security;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.net.InetAddresses;
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.AppendRequest;
@@ -10,8 +12,12 @@ import io.taffrail.node.security.Abuse;
 import io.taffrail.node.security.RudeConnection;
 import io.taffrail.node.security.SecuredNode;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** Process with clients that flood a node on this machine from 127.0.0.2, until its stdin ends. */
 public enum Flood {
@@ -19,6 +25,10 @@ public enum Flood {
     HANDSHAKES,
     /** Calls without an identity. */
     ANONYMOUS_CALLS,
+    /** Guesses of the measured client's password, and of those of changing names. */
+    PASSWORDS,
+    /** The same at Kafka's port, where each needs a new connection. */
+    KAFKA_PASSWORDS,
     /** Calls of a principal that lacks the permission. */
     FORBIDDEN_CALLS,
     /** Allowed calls far above the principal's quota. */
@@ -36,13 +46,18 @@ public enum Flood {
         Flood flood = valueOf(args[0]);
         Credentials anonymous = Credentials.NONE.withCa(Path.of(args[2], "ca.pem"));
         Credentials credentials =
-                flood == ANONYMOUS_CALLS
+                List.of(ANONYMOUS_CALLS, PASSWORDS, KAFKA_PASSWORDS).contains(flood)
                         ? anonymous
                         : anonymous.withCertificate(
                                 Path.of(args[2], "rude.pem"), Path.of(args[2], "rude.key"));
         for (int i = 0; i < CLIENTS; i++) {
             int first = 2 * i;
-            new Thread(() -> flood.repeat(credentials, Integer.parseInt(args[1]), first)).start();
+            int port = Integer.parseInt(args[1]);
+            new Thread(
+                            flood == KAFKA_PASSWORDS
+                                    ? () -> guessAtKafkasPort(credentials, port)
+                                    : () -> flood.repeat(credentials, port, first))
+                    .start();
         }
         System.in.readAllBytes();
         Runtime.getRuntime().halt(0);
@@ -56,12 +71,62 @@ public enum Flood {
                             port,
                             InetAddresses.forString("127.0.0.2"))) {
                 switch (this) {
-                    case HANDSHAKES -> {}
+                    case HANDSHAKES, KAFKA_PASSWORDS -> {}
+                    case PASSWORDS -> guess(node);
                     case ANONYMOUS_CALLS, FORBIDDEN_CALLS -> append(node, "forbidden");
                     case CALLS_ABOVE_QUOTA -> append(node, Abuse.TOPIC);
                     case MEMORY ->
                             List.of(Abuse.values()).get(round % Abuse.values().length).commit(node);
                 }
+            } catch (IOException e) {
+                // The node has closed the connection: open the next one.
+            }
+        }
+    }
+
+    /**
+     * Returns NAME:PASSWORD. A new name costs the node a derivation, which that of a blocked user
+     * does not.
+     */
+    private static String nextGuess() {
+        long number = ThreadLocalRandom.current().nextLong();
+        return (number % 2 == 0 ? "user" : "user" + number) + ":" + number;
+    }
+
+    private static void guess(RudeConnection node) throws IOException {
+        while (true) {
+            node.call("Append", "authorization", "Bearer " + nextGuess());
+            node.halfClose();
+        }
+    }
+
+    private static void guessAtKafkasPort(Credentials credentials, int port) {
+        while (true) {
+            try (Socket socket =
+                    SecuredNode.tls(credentials)
+                            .getSocketFactory()
+                            .createSocket(
+                                    InetAddress.getLoopbackAddress(),
+                                    port,
+                                    InetAddresses.forString("127.0.0.2"),
+                                    0)) {
+                socket.setTcpNoDelay(true);
+                // SaslHandshake 0 without a client id, and then the message of PLAIN.
+                byte[] plain = ("\0" + nextGuess().replace(':', '\0')).getBytes(UTF_8);
+                socket.getOutputStream()
+                        .write(
+                                ByteBuffer.allocate(25 + plain.length)
+                                        .putInt(17)
+                                        .putShort((short) 17)
+                                        .putShort((short) 0)
+                                        .putInt(0)
+                                        .putShort((short) -1)
+                                        .putShort((short) 5)
+                                        .put("PLAIN".getBytes(UTF_8))
+                                        .putInt(plain.length)
+                                        .put(plain)
+                                        .array());
+                socket.getInputStream().readAllBytes();
             } catch (IOException e) {
                 // The node has closed the connection: open the next one.
             }

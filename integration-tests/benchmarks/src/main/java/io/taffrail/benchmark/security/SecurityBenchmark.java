@@ -19,6 +19,7 @@ import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
@@ -30,6 +31,8 @@ import io.taffrail.model.access.Rights;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.security.Abuse;
 import io.taffrail.node.security.SecuredNode;
+import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -46,21 +49,24 @@ import java.util.stream.Stream;
 
 /**
  * Command that measures one node which serves both TLS and plaintext, in turn. Its arguments select
- * floods, and leave out the rest. Needs Linux.
+ * "costs" and floods, and leave out the rest. Needs Linux.
  */
 public final class SecurityBenchmark {
     private static final int RECORDS = 400_000; // of 1000 bytes
     private static final int WARM_UP_ROUNDS = 4;
     private static final int ROUNDS = 7;
+    private static final HostPort KAFKA = FreePorts.next();
     private static final Duration WINDOW = Duration.ofSeconds(10);
 
     private final SecuredNode node;
     private final Path folder;
     private final Credentials user;
+    private final Credentials password;
     private final Map<String, List<Double>> figures = new TreeMap<>();
 
-    private SecurityBenchmark(SecuredNode node, Path folder, Credentials user) {
+    private SecurityBenchmark(SecuredNode node, Path folder, Credentials user) throws IOException {
         this.node = node;
+        this.password = node.user("user");
         this.folder = folder;
         this.user = user;
     }
@@ -71,17 +77,21 @@ public final class SecurityBenchmark {
                 SecuredNode.start(
                         folder,
                         List.of("-Xmx512m", "-XX:+ExitOnOutOfMemoryError"),
-                        "security.mode=prefer")) {
-            node.allow("cert:user admin topic:bench*");
+                        "security.mode=prefer",
+                        "kafka.listen=" + KAFKA)) {
+            node.allow("cert:user admin topic:bench*", "token:user admin topic:bench*");
             SecurityBenchmark benchmark =
                     new SecurityBenchmark(node, folder, node.authority().issueClient("user"));
-            if (args.length == 0) {
+            if (args.length == 0 || args[0].equals("costs")) {
                 benchmark.costs();
             }
             benchmark.floods(
                     args.length == 0
                             ? List.of(Flood.values())
-                            : Stream.of(args).map(Flood::valueOf).toList());
+                            : Stream.of(args)
+                                    .filter(word -> !word.equals("costs"))
+                                    .map(Flood::valueOf)
+                                    .toList());
         } finally {
             MoreFiles.deleteRecursively(folder);
         }
@@ -93,7 +103,10 @@ public final class SecurityBenchmark {
                 figures.clear();
             }
             transfer("plaintext", Credentials.NONE);
-            transfer("TLS", user);
+            for (boolean hasPassword : List.of(round % 2 == 0, round % 2 != 0)) {
+                transfer(
+                        hasPassword ? "TLS with a password" : "TLS", hasPassword ? password : user);
+            }
             permissionCheck();
         }
         figures.forEach(
@@ -217,7 +230,7 @@ public final class SecurityBenchmark {
                 .join();
         node.admin().createTopic(NewTopic.named("bench-tail")).join();
         Producer producer =
-                node.client(user)
+                node.client(password)
                         .newProducer(ProducerSettings.defaults().withLinger(Duration.ZERO));
         p99(producer, WINDOW.multipliedBy(3));
         for (Flood flood : floods) {
@@ -229,7 +242,11 @@ public final class SecurityBenchmark {
                     List.of(
                             Flood.class.getName(),
                             flood.name(),
-                            "" + node.process().api().port(),
+                            ""
+                                    + (flood == Flood.KAFKA_PASSWORDS
+                                                    ? KAFKA
+                                                    : node.process().api())
+                                            .port(),
                             folder.toString()));
             Process flooding =
                     new ProcessBuilder(command)

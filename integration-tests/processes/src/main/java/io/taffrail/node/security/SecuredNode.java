@@ -5,6 +5,7 @@ import com.nimbusds.jose.JOSEException;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
+import io.taffrail.cli.access.Password;
 import io.taffrail.cli.node.DevAuthority;
 import io.taffrail.client.Admin;
 import io.taffrail.client.ClientSettings;
@@ -27,6 +28,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -131,6 +133,24 @@ public final class SecuredNode implements AutoCloseable {
 
     public Credentials token(String subject) throws IOException, JOSEException {
         return token(subject, Instant.now().plus(Duration.ofHours(1)));
+    }
+
+    /** Creates a user without rules, and returns its password. */
+    public String addUser(String name) throws IOException {
+        String password = UUID.randomUUID().toString();
+        Path file = Files.writeString(folder.resolve(name + ".token"), name + ":" + password);
+        admin().alterAccess(
+                        AccessChange.of(
+                                Password.read(name, file)
+                                        .change(Password.clusterIdOf(admin()), true)))
+                .join();
+        return password;
+    }
+
+    /** Creates a user without rules, and returns credentials with its token file. */
+    public Credentials user(String name) throws IOException {
+        var unused = addUser(name);
+        return anonymous().withTokenFile(folder.resolve(name + ".token"));
     }
 
     /** Returns a client, which is closed with the node. */

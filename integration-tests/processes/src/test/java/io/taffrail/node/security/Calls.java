@@ -8,7 +8,10 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.ClientInterceptors;
+import io.grpc.Metadata;
 import io.grpc.stub.BlockingClientCall;
+import io.grpc.stub.MetadataUtils;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.v1.Anchor;
@@ -35,6 +38,16 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 /** Calls that the tests of a secured node share. */
 final class Calls {
     private Calls() {}
+
+    /** Returns a channel that sends a token as a bare stub does. */
+    static Channel bearing(Channel channel, String token) {
+        Metadata headers = new Metadata();
+        headers.put(
+                Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER),
+                "Bearer " + token);
+        return ClientInterceptors.intercept(
+                channel, MetadataUtils.newAttachHeadersInterceptor(headers));
+    }
 
     static AppendResponse append(Channel channel, String topic, int bytes) {
         return LogServiceGrpc.newBlockingStub(channel)

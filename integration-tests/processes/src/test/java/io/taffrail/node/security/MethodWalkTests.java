@@ -79,7 +79,31 @@ abstract class MethodWalkTests {
                                                                         .getCode())
                                                         .isEqualTo(Code.UNAUTHENTICATED);
                                             }
-                                            if (method.getFullName()
+                                            String user = "mistaken-" + methods.indexOf(method);
+                                            assertThat(
+                                                            call(
+                                                                            Calls.bearing(
+                                                                                    strangers
+                                                                                            .get()
+                                                                                            .get(1),
+                                                                                    user
+                                                                                            + ":x"
+                                                                                            + node
+                                                                                                    .addUser(
+                                                                                                            user)),
+                                                                            method,
+                                                                            PRESENT)
+                                                                    .getCode())
+                                                    .isEqualTo(Code.UNAUTHENTICATED);
+                                            if (method.getName()
+                                                    .equals("SignIn")) { // whose request has no
+                                                // credential
+                                                assertThat(documented(method)).isEmpty();
+                                                assertThat(
+                                                                call(administrator, method, PRESENT)
+                                                                        .getCode())
+                                                        .isEqualTo(Code.UNAUTHENTICATED);
+                                            } else if (method.getFullName()
                                                     .startsWith("taffrail.internal.")) {
                                                 assertDenied(administrator, method);
                                                 assertPasses(peer, method);

@@ -79,6 +79,7 @@ class RenewalTest {
                         config,
                         TrustedProxies.NONE,
                         host,
+                        List.of(),
                         () -> MetadataImage.EMPTY,
                         Optional::empty,
                         clock,
@@ -93,7 +94,7 @@ class RenewalTest {
                         return null;
                     }
                 };
-        security.start(byHand, byHand);
+        security.start(byHand);
     }
 
     @AfterEach

@@ -50,6 +50,13 @@ class SecuredNodeIT {
     }
 
     @Nested
+    class Users extends UserTests {
+        Users() {
+            super(SecuredNodeIT.node);
+        }
+    }
+
+    @Nested
     class Members extends MemberTests {
         Members() {
             super(SecuredNodeIT.node);

@@ -1,0 +1,245 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Quota;
+import io.taffrail.node.security.SecuredNode;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.errors.LogDirNotFoundException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests of Kafka's requests for ACLs, users and quotas (A1 to A3). */
+abstract class KafkaAccessTests {
+    private static final ResourcePattern SHOP =
+            new ResourcePattern(ResourceType.TOPIC, "shop", PatternType.LITERAL);
+    private final SecuredNode node;
+    private final KafkaClients clients;
+    private Admin admin;
+
+    KafkaAccessTests(SecuredNode node, KafkaClients clients) {
+        this.node = node;
+        this.clients = clients;
+    }
+
+    @BeforeEach
+    void open() throws IOException {
+        admin = clients.withCertificate(node.administrator()).admin();
+    }
+
+    @AfterEach
+    void close() {
+        admin.close();
+    }
+
+    private static AclBinding allow(String user, AclOperation operation, ResourcePattern resource) {
+        return new AclBinding(
+                resource,
+                new AccessControlEntry("User:" + user, "*", operation, AclPermissionType.ALLOW));
+    }
+
+    private Collection<AclBinding> aclsOf(String user) throws Exception {
+        return admin.describeAcls(
+                        new AclBindingFilter(
+                                ResourcePatternFilter.ANY,
+                                new AccessControlEntryFilter(
+                                        "User:" + user,
+                                        null,
+                                        AclOperation.ANY,
+                                        AclPermissionType.ANY)))
+                .values()
+                .get();
+    }
+
+    private List<String> rulesOf(String user) {
+        return node.admin().describeAccess().join().rightsOf("token:" + user).rules().stream()
+                .map(rule -> rule.operation() + " " + rule.resource())
+                .toList();
+    }
+
+    @Test
+    void anAclReadsBackAsWrittenAndIsRemovedAlone() throws Exception {
+        AclBinding describe = allow("tool", AclOperation.DESCRIBE, SHOP);
+        List<AclBinding> others =
+                List.of(
+                        allow("tool", AclOperation.DESCRIBE_CONFIGS, SHOP),
+                        allow(
+                                "tool",
+                                AclOperation.READ,
+                                new ResourcePattern(
+                                        ResourceType.GROUP, "g-", PatternType.PREFIXED)),
+                        allow(
+                                "tool",
+                                AclOperation.WRITE,
+                                new ResourcePattern(
+                                        ResourceType.TRANSACTIONAL_ID, "*", PatternType.LITERAL)),
+                        allow(
+                                "tool",
+                                AclOperation.IDEMPOTENT_WRITE,
+                                new ResourcePattern(
+                                        ResourceType.CLUSTER,
+                                        "kafka-cluster",
+                                        PatternType.LITERAL)));
+        admin.createAcls(others).all().get();
+        admin.createAcls(List.of(describe)).all().get();
+
+        assertThat(admin.deleteAcls(List.of(describe.toFilter())).all().get())
+                .containsExactly(describe);
+
+        assertThat(aclsOf("tool")).containsExactlyInAnyOrderElementsOf(others);
+        assertThat(rulesOf("tool"))
+                .containsExactlyInAnyOrder("describe topic:shop", "read group:g-*");
+    }
+
+    @Test
+    void ownRulesAreListedAndDeletedAsAcls() throws Exception {
+        node.allow("token:native admin topic:shop");
+        AclBinding all = allow("native", AclOperation.ALL, SHOP);
+
+        assertThat(aclsOf("native")).containsExactly(all);
+        admin.deleteAcls(List.of(all.toFilter())).all().get();
+        assertThat(rulesOf("native")).isEmpty();
+    }
+
+    @Test
+    void anAclThatCannotBeEnforcedIsRefusedAlone() throws Exception {
+        AclBinding good = allow("mixed", AclOperation.READ, SHOP);
+        List<AclBinding> bad =
+                List.of(
+                        new AclBinding(
+                                SHOP,
+                                new AccessControlEntry(
+                                        "User:mixed",
+                                        "*",
+                                        AclOperation.WRITE,
+                                        AclPermissionType.DENY)),
+                        new AclBinding(
+                                SHOP,
+                                new AccessControlEntry(
+                                        "User:mixed",
+                                        "10.0.0.1",
+                                        AclOperation.WRITE,
+                                        AclPermissionType.ALLOW)),
+                        allow(
+                                "mixed",
+                                AclOperation.WRITE,
+                                new ResourcePattern(
+                                        ResourceType.TOPIC, "sho*", PatternType.LITERAL)),
+                        allow("CN=mixed", AclOperation.WRITE, SHOP));
+
+        var results =
+                admin.createAcls(Stream.concat(bad.stream(), Stream.of(good)).toList()).values();
+
+        bad.forEach(
+                acl ->
+                        assertThatThrownBy(() -> results.get(acl).get())
+                                .hasCauseInstanceOf(InvalidRequestException.class));
+        results.get(good).get();
+        assertThat(rulesOf("mixed")).containsExactly("read topic:shop");
+    }
+
+    @Test
+    void aUserOfKafkasToolsWorksWithBothProtocols() throws Exception {
+        ScramCredentialInfo info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_512, 8_192);
+        admin.alterUserScramCredentials(
+                        List.of(new UserScramCredentialUpsertion("moved", info, "from-kafka")))
+                .all()
+                .get();
+
+        assertThat(
+                        admin.describeUserScramCredentials(List.of("moved"))
+                                .description("moved")
+                                .get()
+                                .credentialInfos())
+                .containsExactly(info);
+        assertThat(
+                        node.client(node.anonymous().withTokenSource(() -> "moved:from-kafka"))
+                                .admin()
+                                .describeCaller()
+                                .join()
+                                .principal())
+                .isEqualTo("token:moved");
+        try (Admin own = clients.withUser("SCRAM-SHA-512", "moved", "from-kafka").admin()) {
+            assertThat(own.listTopics().names().get()).isEmpty();
+        }
+        admin.alterUserScramCredentials(
+                        List.of(new UserScramCredentialDeletion("moved", info.mechanism())))
+                .all()
+                .get();
+        assertThat(node.admin().listUsers().join()).noneMatch(user -> user.name().equals("moved"));
+    }
+
+    @Test
+    void aPlanMayNameTheDirectoryThatABrokerHasDescribed() throws Exception {
+        TopicPartitionReplica replica = new TopicPartitionReplica("shop", 0, 0);
+        String own =
+                admin.describeLogDirs(List.of(0))
+                        .descriptions()
+                        .get(0)
+                        .get()
+                        .keySet()
+                        .iterator()
+                        .next();
+
+        admin.alterReplicaLogDirs(Map.of(replica, own)).all().get();
+        assertThatThrownBy(() -> admin.alterReplicaLogDirs(Map.of(replica, "/other")).all().get())
+                .hasCauseInstanceOf(LogDirNotFoundException.class);
+    }
+
+    private void setQuota(String type, String key, Double value) throws Exception {
+        admin.alterClientQuotas(
+                        List.of(
+                                new ClientQuotaAlteration(
+                                        new ClientQuotaEntity(Map.of(type, "limited")),
+                                        List.of(new ClientQuotaAlteration.Op(key, value)))))
+                .all()
+                .get();
+    }
+
+    @Test
+    void theByteRatesOfAUserAreItsQuotaAndOthersAreRefused() throws Exception {
+        setQuota("user", "producer_byte_rate", 1_000.0);
+        setQuota("user", "consumer_byte_rate", 2_000.0);
+
+        assertThatThrownBy(() -> setQuota("user", "request_percentage", 5.0))
+                .hasCauseInstanceOf(InvalidRequestException.class);
+        assertThatThrownBy(() -> setQuota("client-id", "producer_byte_rate", 5.0))
+                .hasCauseInstanceOf(InvalidRequestException.class);
+        assertThat(node.admin().describeAccess().join().quotas())
+                .containsExactly(new Quota(NamePattern.parse("token:limited"), 1_000, 2_000, 0));
+        setQuota("user", "producer_byte_rate", null);
+        assertThat(admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get())
+                .isEqualTo(
+                        Map.of(
+                                new ClientQuotaEntity(Map.of("user", "limited")),
+                                Map.of("consumer_byte_rate", 2_000.0)));
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.gateway;
+
+import static io.taffrail.gateway.Wire.fields;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.client.Credentials;
+import io.taffrail.model.HostPort;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.UserChange;
+import io.taffrail.node.security.SecuredNode;
+import io.taffrail.node.security.SecurityFiles;
+import java.io.EOFException;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests of passwords, client certificates and listeners. */
+abstract class KafkaUserTests {
+    private final SecuredNode node;
+    private final KafkaClients inNode;
+    private final KafkaClients separate;
+    private final HostPort mesh;
+
+    KafkaUserTests(SecuredNode node, KafkaClients inNode, KafkaClients separate, HostPort mesh) {
+        this.node = node;
+        this.inNode = inNode;
+        this.separate = separate;
+        this.mesh = mesh;
+    }
+
+    private static Set<String> topicsOf(KafkaClients clients) throws Exception {
+        try (Admin admin = clients.admin()) {
+            return admin.listTopics().names().get();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN"})
+    void aUserSignsInAtEachGateway(String mechanism) throws Exception {
+        String password = node.addUser(mechanism);
+        node.allow("token:" + mechanism + " describe topic:shop");
+
+        for (KafkaClients gateway : List.of(inNode, separate)) {
+            assertThat(topicsOf(gateway.withUser(mechanism, mechanism, password)))
+                    .containsExactly("shop");
+            for (String name : List.of(mechanism, "absent")) {
+                assertThatThrownBy(
+                                () -> topicsOf(gateway.withUser(mechanism, name, password + "x")))
+                        .hasCauseInstanceOf(SaslAuthenticationException.class)
+                        .hasMessageContaining("name or password is wrong");
+            }
+        }
+        assertThat(node.process().log() + node.auditLines()).doesNotContain(password);
+    }
+
+    @Test
+    void clientsWithTheFormerPasswordLockNobodyOut() throws Exception {
+        KafkaClients former = inNode.withUser("SCRAM-SHA-512", "rotated", node.addUser("rotated"));
+        assertThat(topicsOf(former)).isEmpty();
+        node.admin().alterAccess(AccessChange.of(UserChange.delete("rotated"))).join();
+        KafkaClients present = inNode.withUser("SCRAM-SHA-512", "rotated", node.addUser("rotated"));
+
+        for (int i = 0; i < 15; i++) {
+            assertThatThrownBy(() -> topicsOf(former))
+                    .hasCauseInstanceOf(SaslAuthenticationException.class);
+        }
+        assertThat(topicsOf(present)).isEmpty();
+    }
+
+    @Test
+    void aClientLearnsTheAddressesOfItsOwnListener() throws Exception {
+        KafkaClients clients = inNode.withUser("SCRAM-SHA-512", "meshed", node.addUser("meshed"));
+        try (Admin secured = clients.admin();
+                Admin plain =
+                        clients.with(
+                                        "security.protocol",
+                                        "SASL_PLAINTEXT",
+                                        "bootstrap.servers",
+                                        mesh.toString())
+                                .admin()) {
+            assertThat(plain.describeCluster().nodes().get())
+                    .extracting(each -> each.host() + ":" + each.port())
+                    .containsExactly("localhost:" + mesh.port());
+            assertThat(secured.describeCluster().nodes().get())
+                    .extracting(each -> each.host() + ":" + each.port())
+                    .containsExactly((String) inNode.common().get("bootstrap.servers"));
+        }
+    }
+
+    @Test
+    void eachConnectionHasThePrincipalOfItsOwnCertificateUnlessItUsesSasl() throws Exception {
+        node.allow("cert:first describe topic:shop", "cert:second describe topic:salaries");
+        KafkaClients first = inNode.withCertificate(node.authority().issueClient("first"));
+
+        assertThat(topicsOf(first)).containsExactly("shop");
+        assertThat(topicsOf(inNode.withCertificate(node.authority().issueClient("second"))))
+                .containsExactly("salaries");
+        assertThat(
+                        topicsOf(
+                                first.with("security.protocol", "SASL_SSL")
+                                        .withUser("PLAIN", "both", node.addUser("both"))))
+                .isEmpty();
+    }
+
+    @Test
+    void aNodesCertificateAndThatOfAnotherCaGetNothing(@TempDir Path folder) throws Exception {
+        Credentials forged = SecurityFiles.create(folder).administrator();
+        HostPort address = HostPort.parse((String) inNode.common().get("bootstrap.servers"));
+        for (Credentials own :
+                List.of(
+                        node.own(),
+                        node.anonymous()
+                                .withCertificate(
+                                        forged.tlsCert().orElseThrow(),
+                                        forged.tlsKey().orElseThrow()))) {
+            try (Wire wire = new Wire(address, SecuredNode.tls(own).getSocketFactory())) {
+                Requests.done(wire.call(ApiKeys.API_VERSIONS, 0, fields()));
+                assertThatThrownBy(() -> wire.call(ApiKeys.METADATA, 1, fields()))
+                        .isInstanceOfAny(EOFException.class, SocketException.class);
+            }
+        }
+    }
+
+    @Test
+    void aDeletedUserLosesEvenAnIdleConnection() throws Exception {
+        try (Wire wire = new Wire(mesh)) {
+            assertThat(RequestWalkTests.signIn(wire, "idle", node.addUser("idle")))
+                    .isEqualTo(Errors.NONE);
+
+            node.admin().alterAccess(AccessChange.of(UserChange.delete("idle"))).join();
+
+            assertThatThrownBy(() -> wire.receive(ApiKeys.METADATA, 1))
+                    .isInstanceOf(EOFException.class);
+        }
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.cli.access.Password;
+import io.taffrail.client.Admin;
+import io.taffrail.client.Credentials;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.Taffrail;
+import java.nio.file.Path;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Users and their rules are part of what a recovery keeps. */
+@Timeout(120)
+@Tag("processes")
+class UserRecoveryIT {
+    @Test
+    void aPasswordStillWorksAndThePlanShowsNoVerifier(@TempDir Path folder) throws Exception {
+        try (SecuredNode node = SecuredNode.start(folder, NodeProcess.SHORT_LIVED)) {
+            Credentials user = node.user("kept");
+            node.allow("token:kept read topic:a");
+            String clusterId = Password.clusterIdOf(node.admin());
+            assertThat(node.process().terminate()).isZero();
+            Taffrail taffrail = new Taffrail(folder, node.process().api());
+            String data = node.process().data().toString();
+
+            Taffrail.Outcome report =
+                    taffrail.runHere("recovery", "inspect", data, "-o", "json").requireDone();
+            String plan =
+                    taffrail.runHere("recovery", "plan", data, report.outFile().toString())
+                            .requireDone()
+                            .out();
+            String id =
+                    Pattern.compile("(?m)^--confirm (\\S+)")
+                            .matcher(plan)
+                            .results()
+                            .findFirst()
+                            .orElseThrow()
+                            .group(1);
+            taffrail.runHere(
+                            "recovery", "apply", data, report.outFile().toString(), "--confirm", id)
+                    .requireDone();
+            node.process().launch();
+            node.process().awaitServing();
+
+            Admin own = node.client(user).admin();
+            assertThat(own.describeCaller().join().toString())
+                    .contains("token:kept", "read topic:a");
+            assertThat(Password.clusterIdOf(node.client(node.administrator()).admin()))
+                    .isNotEqualTo(clusterId);
+            Password.read("kept", user.tokenFile().orElseThrow())
+                    .change(clusterId, false)
+                    .verifiers()
+                    .forEach(each -> assertThat(plan).doesNotContain(each.storedKey()));
+        }
+    }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.security;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
+
+import io.grpc.Channel;
+import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DescribeCallerRequest;
+import io.taffrail.cli.access.Password;
+import io.taffrail.client.Credentials;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.UserChange;
+import io.taffrail.node.Taffrail;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests of users with passwords, through the commands. */
+abstract class UserTests {
+    private final SecuredNode node;
+    @TempDir private Path folder;
+
+    UserTests(SecuredNode node) {
+        this.node = node;
+    }
+
+    private Taffrail.Outcome run(String... arguments) throws IOException {
+        Credentials own = node.administrator();
+        return new Taffrail(folder, node.process().api())
+                .runHere(
+                        Stream.concat(
+                                        Stream.of(arguments),
+                                        Stream.of(
+                                                "--tls-ca=" + own.tlsCa().orElseThrow(),
+                                                "--tls-cert=" + own.tlsCert().orElseThrow(),
+                                                "--tls-key=" + own.tlsKey().orElseThrow()))
+                                .toArray(String[]::new));
+    }
+
+    private String token(String... arguments) throws IOException {
+        return run(arguments).requireDone().out().strip();
+    }
+
+    private List<String> rulesOf(String token) {
+        return AdminServiceGrpc.newBlockingStub(
+                        Calls.bearing(node.channel(node.anonymous()), token))
+                .describeCaller(DescribeCallerRequest.getDefaultInstance())
+                .getRulesList()
+                .stream()
+                .map(AccessTranslator::toModel)
+                .map(rule -> rule.operation() + " " + rule.resource())
+                .toList();
+    }
+
+    private LogFailure refusalOf(String token) {
+        return Calls.refusal(() -> rulesOf(token));
+    }
+
+    @Test
+    void aUserGetsWhatItsJobsNeedAndNoMore() throws Exception {
+        node.createTopics("u-mail");
+        run("queue", "create", "u-send", "--topic", "u-mail").requireDone();
+
+        String token =
+                token(
+                        "user", "create", "u-jobs", "--read", "u-in", "--write", "u-out", "--work",
+                        "u-send");
+
+        assertThat(token).matches("u-jobs:[0-9a-f]{32}");
+        assertThat(rulesOf(token))
+                .containsExactlyInAnyOrder(
+                        "read topic:u-in",
+                        "read group:u-jobs",
+                        "write topic:u-out",
+                        "read topic:u-mail",
+                        "read group:u-send");
+        assertThat(run("user", "create", "u-jobs").err()).contains("exists already");
+        assertThat(run("user", "list").out())
+                .containsPattern("u-jobs +SCRAM-SHA-256,SCRAM-SHA-512 .*write topic:u-out");
+    }
+
+    @Test
+    void aChangedOrDeletedUserLosesItsStreamsAndItsConnection() throws Exception {
+        node.createTopics("u-quiet");
+        String token = token("user", "create", "u-leaked", "--read", "u-quiet");
+        for (String change : List.of("password", "delete")) {
+            Channel channel = Calls.bearing(node.channel(node.anonymous()), token);
+            var stream = Calls.fetch(channel, "u-quiet");
+
+            token = token("user", change, "u-leaked");
+
+            assertThat(
+                            Calls.refusal(
+                                            () ->
+                                                    Deadline.await(
+                                                            "the stream ends",
+                                                            () -> stream.read() == null))
+                                    .error())
+                    .isEqualTo(LogError.RECONNECT);
+            assertThat(Calls.refusal(() -> Calls.fetch(channel, "u-quiet")).error())
+                    .isEqualTo(LogError.BAD_CREDENTIALS);
+        }
+        assertThat(run("acl", "list").out()).doesNotContain("u-leaked");
+    }
+
+    @Test
+    void aGuesserLearnsNothingAndStopsNoConnectionThatHasSignedIn() throws Exception {
+        node.createTopics("u-guessed");
+        String token = token("user", "create", "u-guessed", "--write", "u-guessed");
+        Channel signedIn = Calls.bearing(node.channel(node.anonymous()), token);
+        Calls.append(signedIn, "u-guessed", 1);
+
+        assertThat(refusalOf("u-guessed:wrong")).isEqualTo(refusalOf("u-absent:wrong"));
+        Channel guesser = Calls.bearing(node.channel(node.anonymous()), "u-guessed:wrong");
+        Deadline.await(
+                "it is slowed down",
+                () ->
+                        Calls.refusal(() -> Calls.append(guesser, "u-guessed", 1)).error()
+                                == LogError.OVERLOADED);
+
+        assertThatCode(() -> Calls.append(signedIn, "u-guessed", 1)).doesNotThrowAnyException();
+    }
+
+    @Test
+    void programsWithTheFormerPasswordLockNobodyOut() throws Exception {
+        String former = token("user", "create", "u-rotated");
+        assertThat(rulesOf(former)).isEmpty();
+        String present = token("user", "password", "u-rotated");
+
+        for (int i = 0; i < 15; i++) {
+            assertThat(refusalOf(former).error()).isEqualTo(LogError.BAD_CREDENTIALS);
+        }
+        assertThat(rulesOf(present)).isEmpty();
+    }
+
+    @Test
+    void anIssuersTokenCannotHaveTheNameOfAUser() throws Exception {
+        String issued = Files.readString(node.token("u-taken").tokenFile().orElseThrow()).strip();
+        assertThat(rulesOf(issued)).isEmpty();
+
+        run("user", "create", "u-taken").requireDone();
+
+        assertThat(refusalOf(issued).message()).contains("is a user with a password");
+    }
+
+    @Test
+    void applyChangesOnlyAPasswordThatDiffers() throws Exception {
+        String file =
+                Files.writeString(
+                                folder.resolve("users.yaml"),
+                                "users: {u-declared: {passwordFile: secret, write: [u-any]}}")
+                        .toString();
+        for (String password : List.of("the-first-password", "the-second-password")) {
+            Files.writeString(folder.resolve("secret"), password + "\n");
+
+            assertThat(token("apply", file)).contains("u-declared").doesNotContain(password);
+            assertThat(token("apply", file)).isEmpty();
+            assertThat(rulesOf("u-declared:" + password)).containsExactly("write topic:u-any");
+        }
+        Files.writeString(Path.of(file), "users: {u-declared: {admin: false}}");
+        assertThat(run("apply", file).err())
+                .contains("keeps the rule 'token:u-declared write topic:u-any'");
+        assertThat(refusalOf("u-declared:the-first-password").error())
+                .isEqualTo(LogError.BAD_CREDENTIALS);
+    }
+
+    @Test
+    void noOutputHasAPasswordOrAVerifier() throws Exception {
+        String token = token("user", "create", "u-secret");
+        String password = token.substring("u-secret:".length());
+        UserChange change =
+                Password.read("u-secret", Files.writeString(folder.resolve("token"), token))
+                        .change(Password.clusterIdOf(node.admin()), false);
+        StringBuilder shown = new StringBuilder();
+        for (String mistake :
+                List.of(
+                        password,
+                        password + ":u-secret",
+                        token + "x",
+                        ":key:u-secret:" + password)) {
+            shown.append(refusalOf(mistake));
+        }
+        shown.append(
+                Calls.refusal(
+                        () ->
+                                AdminServiceGrpc.newBlockingStub(
+                                                node.channel(node.token("u-nobody")))
+                                        .alterAccess(
+                                                AccessTranslator.toProto(
+                                                        AccessChange.of(change)))));
+        Calls.audited(node, "token:u-nobody", "AlterAccess");
+        Calls.audited(node, "\"change\"", "u-secret");
+        shown.append(node.auditLines())
+                .append(node.process().log())
+                .append(token("user", "list", "--output=json"))
+                .append(Calls.get(node, node.administrator(), "/metrics").body());
+
+        assertThat(shown).doesNotContain(password).doesNotContain("stored_key", "storedKey");
+        change.verifiers()
+                .forEach(
+                        each ->
+                                assertThat(shown)
+                                        .doesNotContain(
+                                                each.storedKey(), each.serverKey(), each.salt()));
+    }
+}
