@@ -10,7 +10,8 @@ raft.listen: 127.0.0.1:9651       # other controllers
 http.listen: 127.0.0.1:9652       # /metrics, /healthz and /readyz
 
 # For a cluster, list the same controllers on every node, as id@host:raftPort:apiPort. Replace 127.0.0.1 above by an
-# address that the other nodes reach. That needs certificates (docs/install/three-machines.md). In a laboratory, insecure.listen: true
+# address that the other nodes reach. That needs the certificates of `taffrail security init` (docs/install/three-machines.md).
+# In a laboratory, insecure.listen: true
 # does instead: then every program that reaches the ports can read, write and delete all data.
 #
 # tls.certificate: /etc/taffrail/node.pem
