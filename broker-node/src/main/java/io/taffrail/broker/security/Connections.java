@@ -37,6 +37,10 @@ final class Connections {
 
     private static final int CONNECTIONS_PER_SECOND = 20;
     private static final int REFUSALS_PER_SECOND = 50;
+
+    /** Refusals that a refused password counts as, because its check costs more. */
+    private static final int PASSWORD_WEIGHT = 5;
+
     private static final int ADDRESS_BYTES = 300;
     private static final Duration BURST = Duration.ofSeconds(20);
 
@@ -190,6 +194,18 @@ final class Connections {
                     .ifPresentOrElse(
                             client -> charge(addresses.getUnchecked(client).refusals),
                             () -> slowDown(limits().refusals));
+        }
+
+        /**
+         * Counts the refusal of a password. Through a proxy it is a usual one, because its debt
+         * delays all calls of that address.
+         */
+        void onRefusedPassword(ServerCall<?, ?> call) {
+            int weight = ProxiedCalls.clientOf(call).isPresent() ? 1 : PASSWORD_WEIGHT;
+            for (int i = 1; i < weight; i++) {
+                charge(limits().refusals);
+            }
+            onRefusal(call);
         }
 
         /**

@@ -167,7 +167,12 @@ final class Gate implements ApiSecurity {
                     AuditLog.Subject.of(Caller.ANONYMOUS, call),
                     refused.failure(),
                     accounts.existingUser(claimedName));
-            call.getAttributes().get(Connections.KEY).onRefusal(call);
+            Connections.Link link = call.getAttributes().get(Connections.KEY);
+            if (claimedName.isEmpty()) {
+                link.onRefusal(call);
+            } else {
+                link.onRefusedPassword(call);
+            }
         }
         CallEnd.with(call, StatusTranslator.toException(refused.failure()));
     }

@@ -12,6 +12,7 @@ import io.kubernetes.client.openapi.models.V1NetworkPolicy;
 import io.kubernetes.client.openapi.models.V1Pod;
 import io.kubernetes.client.openapi.models.V1PodDisruptionBudget;
 import io.kubernetes.client.openapi.models.V1PodTemplateSpec;
+import io.kubernetes.client.openapi.models.V1Secret;
 import io.kubernetes.client.openapi.models.V1Service;
 import io.kubernetes.client.openapi.models.V1ServiceAccount;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
@@ -36,25 +37,17 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
  */
 record Manifest(List<KubernetesObject> objects, Map<String, String> custom) {
     private static final Map<String, Class<? extends KubernetesObject>> TYPES =
-            Map.of(
-                    "v1 ConfigMap",
-                    V1ConfigMap.class,
-                    "v1 Pod",
-                    V1Pod.class,
-                    "v1 Service",
-                    V1Service.class,
-                    "v1 ServiceAccount",
-                    V1ServiceAccount.class,
-                    "apps/v1 StatefulSet",
-                    V1StatefulSet.class,
-                    "apps/v1 Deployment",
-                    V1Deployment.class,
-                    "batch/v1 Job",
-                    V1Job.class,
-                    "networking.k8s.io/v1 NetworkPolicy",
-                    V1NetworkPolicy.class,
-                    "policy/v1 PodDisruptionBudget",
-                    V1PodDisruptionBudget.class);
+            Map.ofEntries(
+                    Map.entry("v1 ConfigMap", V1ConfigMap.class),
+                    Map.entry("v1 Pod", V1Pod.class),
+                    Map.entry("v1 Service", V1Service.class),
+                    Map.entry("v1 ServiceAccount", V1ServiceAccount.class),
+                    Map.entry("apps/v1 StatefulSet", V1StatefulSet.class),
+                    Map.entry("apps/v1 Deployment", V1Deployment.class),
+                    Map.entry("batch/v1 Job", V1Job.class),
+                    Map.entry("networking.k8s.io/v1 NetworkPolicy", V1NetworkPolicy.class),
+                    Map.entry("policy/v1 PodDisruptionBudget", V1PodDisruptionBudget.class),
+                    Map.entry("v1 Secret", V1Secret.class));
     private static final Set<String> CUSTOM =
             Set.of("ServiceMonitor", "PrometheusRule", "Certificate", "GRPCRoute");
     private static final Pattern TYPE =

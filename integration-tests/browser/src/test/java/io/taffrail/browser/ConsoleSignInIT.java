@@ -85,18 +85,18 @@ class ConsoleSignInIT {
 
     @Test
     void aPasswordSignsInAndNoPageShowsIt() throws Exception {
-        String password = node.addUser("auditor");
-        node.allow("token:auditor describe cluster");
+        String password = node.addUser("reviewer");
+        node.allow("token:reviewer describe cluster");
         Page page = chromium.open(console.url());
         page.navigate("/access");
-        page.fill("[name=user]", "auditor");
+        page.fill("[name=user]", "reviewer");
         page.fill("[name=token]", password);
         page.press("[name=token]", "Enter");
 
         expect(page.locator("#users"))
                 .containsText(
                         Pattern.compile(
-                                "auditor.*SCRAM-SHA-256.*describe cluster", Pattern.DOTALL));
+                                "reviewer.*SCRAM-SHA-256.*describe cluster", Pattern.DOTALL));
         assertThat(page.content() + page.url()).doesNotContain(password);
     }
 

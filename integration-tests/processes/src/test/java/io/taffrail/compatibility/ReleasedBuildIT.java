@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.api.v1.Writer;
+import io.taffrail.client.Credentials;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.cluster.tier.TierClient;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.KafkaAcl;
+import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.User;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import io.taffrail.node.StubTransactions;
+import io.taffrail.node.security.SecuredNode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,6 +30,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.MethodOrderer.OrderAnnotation;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
@@ -186,6 +193,36 @@ class ReleasedBuildIT {
                 assertThat(released.run(api, member).out()).contains("0\n1\n");
                 assertThat(released.run(api, member).out()).contains("2\n3\n");
             }
+        }
+    }
+
+    @Test
+    void itsClientSignsInWithAPasswordAndListsTheRuleOfAKafkaAcl(@TempDir Path other)
+            throws Exception {
+        assumeTrue(release.hasGroupsAndRules());
+        try (SecuredNode present = SecuredNode.start(other, NodeProcess.SHORT_LIVED)) {
+            Credentials user = present.user("old");
+            List<KafkaAcl> acls =
+                    Stream.of("CLUSTER", "TRANSACTIONAL_ID")
+                            .map(
+                                    type ->
+                                            new KafkaAcl(
+                                                    User.principalOf("old"),
+                                                    type,
+                                                    NamePattern.ALL,
+                                                    "DESCRIBE"))
+                            .toList();
+            present.admin().alterAccess(AccessChange.ofAcls(acls, List.of())).join();
+
+            assertThat(
+                            released.run(
+                                            present.process().api(),
+                                            "acl",
+                                            "list",
+                                            "--tls-ca=" + user.tlsCa().orElseThrow(),
+                                            "--token-file=" + user.tokenFile().orElseThrow())
+                                    .out())
+                    .containsPattern("token:old +describe +cluster");
         }
     }
 

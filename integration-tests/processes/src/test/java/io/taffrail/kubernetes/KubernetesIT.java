@@ -287,8 +287,7 @@ class KubernetesIT {
         follow(kubernetes, "tls.generate=true");
         terminal.run("taffrail topic create orders");
         assertThat(asBilling("produce orders --message kept")).contains("stored 1 record");
-        assertThat(asBilling("topic delete orders --yes"))
-                .contains("token:billing lacks the permission");
+        assertThat(asBilling("topic create other")).contains("token:billing lacks the permission");
         String first = terminal.kubectl(keys);
         String trusted = terminal.kubectl(authority);
         String pods = terminal.kubectl(PODS);

@@ -31,7 +31,14 @@ final class FirstByte extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        deadline = context.executor().schedule(() -> context.close(), PATIENCE_S, TimeUnit.SECONDS);
+        deadline =
+                context.executor()
+                        .schedule(
+                                () -> {
+                                    var unused = context.close();
+                                },
+                                PATIENCE_S,
+                                TimeUnit.SECONDS);
     }
 
     @Override

@@ -19,7 +19,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** Process with clients that flood a node on this machine from 127.0.0.2, until its stdin ends. */
+/**
+ * Process with clients that flood a node on this machine from 127.0.0.2, from the first line of its
+ * stdin until that ends.
+ */
 public enum Flood {
     /** New connections, each with a full handshake. */
     HANDSHAKES,
@@ -50,6 +53,11 @@ public enum Flood {
                         ? anonymous
                         : anonymous.withCertificate(
                                 Path.of(args[2], "rude.pem"), Path.of(args[2], "rude.key"));
+        var unused = SecuredNode.tls(credentials).createSSLEngine(); // loads its classes
+        System.out.println();
+        if (System.in.read() < 0) {
+            return;
+        }
         for (int i = 0; i < CLIENTS; i++) {
             int first = 2 * i;
             int port = Integer.parseInt(args[1]);

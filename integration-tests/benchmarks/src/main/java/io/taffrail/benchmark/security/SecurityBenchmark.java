@@ -234,7 +234,6 @@ public final class SecurityBenchmark {
                         .newProducer(ProducerSettings.defaults().withLinger(Duration.ZERO));
         p99(producer, WINDOW.multipliedBy(3));
         for (Flood flood : floods) {
-            double quiet = p99(producer, WINDOW);
             // Only on idle cores, because a real flood comes from another machine.
             List<String> command = new ArrayList<>(List.of("chrt", "--idle", "0"));
             command.addAll(NodeProcess.presentProgram());
@@ -253,6 +252,11 @@ public final class SecurityBenchmark {
                             .redirectError(ProcessBuilder.Redirect.INHERIT)
                             .start();
             try {
+                // The start of its JVM is no part of the flood.
+                Preconditions.checkState(
+                        flooding.getInputStream().read() >= 0, "the flood has not started");
+                double quiet = p99(producer, WINDOW);
+                flooding.outputWriter().append('\n').flush();
                 double onset = p99(producer, WINDOW);
                 double lasting = p99(producer, WINDOW.multipliedBy(2));
                 Preconditions.checkState(flooding.isAlive(), "the flood has ended early");
