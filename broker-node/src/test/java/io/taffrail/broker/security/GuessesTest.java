@@ -32,8 +32,7 @@ final class GuessesTest {
                             ScramFunctions.storedKey(ScramMechanism.SCRAM_SHA_256, new byte[32]),
                             new byte[32])
                     .withSecret(new byte[1]);
-    private static final Supplier<Optional<UserKey>> RIGHT =
-            () -> UserKey.ifAccepted("a", ANY, new byte[32]);
+    private static final Supplier<Optional<UserKey>> RIGHT = GuessesTest::accepted;
     private static final Supplier<Optional<UserKey>> WRONG = Optional::empty;
 
     private final SimulatedClock clock = new SimulatedClock();
@@ -85,6 +84,10 @@ final class GuessesTest {
                         });
         began.join();
         return end;
+    }
+
+    private static Optional<UserKey> accepted() {
+        return UserKey.ifAccepted("a", ANY, new byte[32]);
     }
 
     @Test

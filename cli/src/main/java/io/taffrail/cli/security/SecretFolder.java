@@ -113,7 +113,8 @@ public record SecretFolder(Path path) {
 
     /** Finds the CA of ca.key. While the CA is replaced, ca.pem has two. */
     private TlsIdentity ownerOfKey() throws IOException {
-        for (String one : SecretFile.text(certificate("ca")).split("(?=-----BEGIN CERTIFICATE)")) {
+        for (String one :
+                SecretFile.text(certificate("ca")).split("(?=-----BEGIN CERTIFICATE)", -1)) {
             try {
                 return TlsIdentity.of(
                         new Pem(certificate("ca").toString(), one), Pem.read(key("ca")));

@@ -269,7 +269,9 @@ public final class SecurityCommand {
             folder.write(each.getKey(), each.getValue(), StandardCopyOption.ATOMIC_MOVE);
         }
         X509Certificate node = issued.get(NODE);
-        if (node.getNotAfter().equals(authority.certificate().getNotAfter())) {
+        if (node.getNotAfter()
+                .toInstant()
+                .equals(authority.certificate().getNotAfter().toInstant())) {
             streams.err()
                     .warn(
                             "the CA expires on "
