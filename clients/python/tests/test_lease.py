@@ -37,7 +37,9 @@ class FakeQueue(queues.QueueServiceServicer, admin.AdminServiceServicer):
             yield from iter(responses.get, None)
         context.set_code(grpc.StatusCode.UNAVAILABLE)
 
-    def Settle(self, request: wire.SettleRequest, context: grpc.ServicerContext) -> wire.SettleResponse:
+    def Settle(
+        self, request: wire.SettleRequest, context: grpc.ServicerContext
+    ) -> wire.SettleResponse:
         self.patience = context.time_remaining()
         for kind in ("running", "done", "release"):
             for task_id in getattr(request, kind):
