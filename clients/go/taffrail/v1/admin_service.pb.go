@@ -2526,6 +2526,7 @@ type DescribeClusterResponse struct {
 	Health             *ClusterHealth         `protobuf:"bytes,8,opt,name=health,proto3" json:"health,omitempty"`
 	Verdict            *HealthVerdict         `protobuf:"bytes,9,opt,name=verdict,proto3" json:"verdict,omitempty"`
 	DefaultTopic       *TopicDescription      `protobuf:"bytes,10,opt,name=default_topic,json=defaultTopic,proto3" json:"default_topic,omitempty"`
+	Backup             *BackupStatus          `protobuf:"bytes,11,opt,name=backup,proto3" json:"backup,omitempty"`
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -2626,6 +2627,13 @@ func (x *DescribeClusterResponse) GetVerdict() *HealthVerdict {
 func (x *DescribeClusterResponse) GetDefaultTopic() *TopicDescription {
 	if x != nil {
 		return x.DefaultTopic
+	}
+	return nil
+}
+
+func (x *DescribeClusterResponse) GetBackup() *BackupStatus {
+	if x != nil {
+		return x.Backup
 	}
 	return nil
 }
@@ -7342,6 +7350,638 @@ func (x *RestoreTopicResponse) GetWarnings() []string {
 	return nil
 }
 
+type BackupStatus struct {
+	state                   protoimpl.MessageState `protogen:"open.v1"`
+	Newest                  *RecoveryPoint         `protobuf:"bytes,1,opt,name=newest,proto3" json:"newest,omitempty"`
+	RestoringPartitionCount int32                  `protobuf:"varint,2,opt,name=restoring_partition_count,json=restoringPartitionCount,proto3" json:"restoring_partition_count,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
+}
+
+func (x *BackupStatus) Reset() {
+	*x = BackupStatus{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[99]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupStatus) ProtoMessage() {}
+
+func (x *BackupStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[99]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupStatus.ProtoReflect.Descriptor instead.
+func (*BackupStatus) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{99}
+}
+
+func (x *BackupStatus) GetNewest() *RecoveryPoint {
+	if x != nil {
+		return x.Newest
+	}
+	return nil
+}
+
+func (x *BackupStatus) GetRestoringPartitionCount() int32 {
+	if x != nil {
+		return x.RestoringPartitionCount
+	}
+	return 0
+}
+
+type RecoveryPoint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Number        int64                  `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	Time          *timestamppb.Timestamp `protobuf:"bytes,3,opt,name=time,proto3" json:"time,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RecoveryPoint) Reset() {
+	*x = RecoveryPoint{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[100]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RecoveryPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RecoveryPoint) ProtoMessage() {}
+
+func (x *RecoveryPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[100]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RecoveryPoint.ProtoReflect.Descriptor instead.
+func (*RecoveryPoint) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{100}
+}
+
+func (x *RecoveryPoint) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *RecoveryPoint) GetNumber() int64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RecoveryPoint) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+type ListRecoveryPointsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRecoveryPointsRequest) Reset() {
+	*x = ListRecoveryPointsRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[101]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRecoveryPointsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRecoveryPointsRequest) ProtoMessage() {}
+
+func (x *ListRecoveryPointsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[101]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRecoveryPointsRequest.ProtoReflect.Descriptor instead.
+func (*ListRecoveryPointsRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{101}
+}
+
+type ListRecoveryPointsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Clusters      []*ClusterBackups      `protobuf:"bytes,1,rep,name=clusters,proto3" json:"clusters,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListRecoveryPointsResponse) Reset() {
+	*x = ListRecoveryPointsResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[102]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListRecoveryPointsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListRecoveryPointsResponse) ProtoMessage() {}
+
+func (x *ListRecoveryPointsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[102]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListRecoveryPointsResponse.ProtoReflect.Descriptor instead.
+func (*ListRecoveryPointsResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{102}
+}
+
+func (x *ListRecoveryPointsResponse) GetClusters() []*ClusterBackups {
+	if x != nil {
+		return x.Clusters
+	}
+	return nil
+}
+
+type ClusterBackups struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId     string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Points        []*RecoveryPoint       `protobuf:"bytes,2,rep,name=points,proto3" json:"points,omitempty"`
+	TakenOverBy   string                 `protobuf:"bytes,3,opt,name=taken_over_by,json=takenOverBy,proto3" json:"taken_over_by,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ClusterBackups) Reset() {
+	*x = ClusterBackups{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[103]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ClusterBackups) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ClusterBackups) ProtoMessage() {}
+
+func (x *ClusterBackups) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[103]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ClusterBackups.ProtoReflect.Descriptor instead.
+func (*ClusterBackups) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{103}
+}
+
+func (x *ClusterBackups) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *ClusterBackups) GetPoints() []*RecoveryPoint {
+	if x != nil {
+		return x.Points
+	}
+	return nil
+}
+
+func (x *ClusterBackups) GetTakenOverBy() string {
+	if x != nil {
+		return x.TakenOverBy
+	}
+	return ""
+}
+
+type CreateRecoveryPointRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Full          bool                   `protobuf:"varint,1,opt,name=full,proto3" json:"full,omitempty"`
+	NewStore      bool                   `protobuf:"varint,2,opt,name=new_store,json=newStore,proto3" json:"new_store,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateRecoveryPointRequest) Reset() {
+	*x = CreateRecoveryPointRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[104]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateRecoveryPointRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateRecoveryPointRequest) ProtoMessage() {}
+
+func (x *CreateRecoveryPointRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[104]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateRecoveryPointRequest.ProtoReflect.Descriptor instead.
+func (*CreateRecoveryPointRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{104}
+}
+
+func (x *CreateRecoveryPointRequest) GetFull() bool {
+	if x != nil {
+		return x.Full
+	}
+	return false
+}
+
+func (x *CreateRecoveryPointRequest) GetNewStore() bool {
+	if x != nil {
+		return x.NewStore
+	}
+	return false
+}
+
+type CreateRecoveryPointResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Point         *RecoveryPoint         `protobuf:"bytes,1,opt,name=point,proto3" json:"point,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CreateRecoveryPointResponse) Reset() {
+	*x = CreateRecoveryPointResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[105]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CreateRecoveryPointResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CreateRecoveryPointResponse) ProtoMessage() {}
+
+func (x *CreateRecoveryPointResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[105]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CreateRecoveryPointResponse.ProtoReflect.Descriptor instead.
+func (*CreateRecoveryPointResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{105}
+}
+
+func (x *CreateRecoveryPointResponse) GetPoint() *RecoveryPoint {
+	if x != nil {
+		return x.Point
+	}
+	return nil
+}
+
+type RestoreClusterRequest struct {
+	state            protoimpl.MessageState `protogen:"open.v1"`
+	ClusterId        string                 `protobuf:"bytes,1,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
+	Time             *timestamppb.Timestamp `protobuf:"bytes,2,opt,name=time,proto3" json:"time,omitempty"`
+	Number           int64                  `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	Topic            string                 `protobuf:"bytes,4,opt,name=topic,proto3" json:"topic,omitempty"`
+	TakeOver         bool                   `protobuf:"varint,5,opt,name=take_over,json=takeOver,proto3" json:"take_over,omitempty"`
+	Force            bool                   `protobuf:"varint,6,opt,name=force,proto3" json:"force,omitempty"`
+	AcceptLoss       bool                   `protobuf:"varint,7,opt,name=accept_loss,json=acceptLoss,proto3" json:"accept_loss,omitempty"`
+	WithoutRetention bool                   `protobuf:"varint,8,opt,name=without_retention,json=withoutRetention,proto3" json:"without_retention,omitempty"`
+	ValidateOnly     bool                   `protobuf:"varint,9,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *RestoreClusterRequest) Reset() {
+	*x = RestoreClusterRequest{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[106]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreClusterRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreClusterRequest) ProtoMessage() {}
+
+func (x *RestoreClusterRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[106]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreClusterRequest.ProtoReflect.Descriptor instead.
+func (*RestoreClusterRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{106}
+}
+
+func (x *RestoreClusterRequest) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
+}
+
+func (x *RestoreClusterRequest) GetTime() *timestamppb.Timestamp {
+	if x != nil {
+		return x.Time
+	}
+	return nil
+}
+
+func (x *RestoreClusterRequest) GetNumber() int64 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RestoreClusterRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *RestoreClusterRequest) GetTakeOver() bool {
+	if x != nil {
+		return x.TakeOver
+	}
+	return false
+}
+
+func (x *RestoreClusterRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
+}
+
+func (x *RestoreClusterRequest) GetAcceptLoss() bool {
+	if x != nil {
+		return x.AcceptLoss
+	}
+	return false
+}
+
+func (x *RestoreClusterRequest) GetWithoutRetention() bool {
+	if x != nil {
+		return x.WithoutRetention
+	}
+	return false
+}
+
+func (x *RestoreClusterRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type RestoreClusterResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Point         *RecoveryPoint         `protobuf:"bytes,1,opt,name=point,proto3" json:"point,omitempty"`
+	Topics        []*TopicOfPoint        `protobuf:"bytes,2,rep,name=topics,proto3" json:"topics,omitempty"`
+	UserCount     int32                  `protobuf:"varint,3,opt,name=user_count,json=userCount,proto3" json:"user_count,omitempty"`
+	RuleCount     int32                  `protobuf:"varint,4,opt,name=rule_count,json=ruleCount,proto3" json:"rule_count,omitempty"`
+	Losses        []string               `protobuf:"bytes,5,rep,name=losses,proto3" json:"losses,omitempty"`
+	Warnings      []string               `protobuf:"bytes,6,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Resumed       bool                   `protobuf:"varint,7,opt,name=resumed,proto3" json:"resumed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreClusterResponse) Reset() {
+	*x = RestoreClusterResponse{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[107]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreClusterResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreClusterResponse) ProtoMessage() {}
+
+func (x *RestoreClusterResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[107]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreClusterResponse.ProtoReflect.Descriptor instead.
+func (*RestoreClusterResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{107}
+}
+
+func (x *RestoreClusterResponse) GetPoint() *RecoveryPoint {
+	if x != nil {
+		return x.Point
+	}
+	return nil
+}
+
+func (x *RestoreClusterResponse) GetTopics() []*TopicOfPoint {
+	if x != nil {
+		return x.Topics
+	}
+	return nil
+}
+
+func (x *RestoreClusterResponse) GetUserCount() int32 {
+	if x != nil {
+		return x.UserCount
+	}
+	return 0
+}
+
+func (x *RestoreClusterResponse) GetRuleCount() int32 {
+	if x != nil {
+		return x.RuleCount
+	}
+	return 0
+}
+
+func (x *RestoreClusterResponse) GetLosses() []string {
+	if x != nil {
+		return x.Losses
+	}
+	return nil
+}
+
+func (x *RestoreClusterResponse) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *RestoreClusterResponse) GetResumed() bool {
+	if x != nil {
+		return x.Resumed
+	}
+	return false
+}
+
+type TopicOfPoint struct {
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Topic             string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	ReplicationFactor int32                  `protobuf:"varint,2,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`
+	Excluded          bool                   `protobuf:"varint,3,opt,name=excluded,proto3" json:"excluded,omitempty"`
+	FetchedBytes      int64                  `protobuf:"varint,4,opt,name=fetched_bytes,json=fetchedBytes,proto3" json:"fetched_bytes,omitempty"`
+	StartOffsets      []int64                `protobuf:"varint,5,rep,packed,name=start_offsets,json=startOffsets,proto3" json:"start_offsets,omitempty"`
+	EndOffsets        []int64                `protobuf:"varint,6,rep,packed,name=end_offsets,json=endOffsets,proto3" json:"end_offsets,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
+}
+
+func (x *TopicOfPoint) Reset() {
+	*x = TopicOfPoint{}
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[108]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TopicOfPoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TopicOfPoint) ProtoMessage() {}
+
+func (x *TopicOfPoint) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_admin_service_proto_msgTypes[108]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TopicOfPoint.ProtoReflect.Descriptor instead.
+func (*TopicOfPoint) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_admin_service_proto_rawDescGZIP(), []int{108}
+}
+
+func (x *TopicOfPoint) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *TopicOfPoint) GetReplicationFactor() int32 {
+	if x != nil {
+		return x.ReplicationFactor
+	}
+	return 0
+}
+
+func (x *TopicOfPoint) GetExcluded() bool {
+	if x != nil {
+		return x.Excluded
+	}
+	return false
+}
+
+func (x *TopicOfPoint) GetFetchedBytes() int64 {
+	if x != nil {
+		return x.FetchedBytes
+	}
+	return 0
+}
+
+func (x *TopicOfPoint) GetStartOffsets() []int64 {
+	if x != nil {
+		return x.StartOffsets
+	}
+	return nil
+}
+
+func (x *TopicOfPoint) GetEndOffsets() []int64 {
+	if x != nil {
+		return x.EndOffsets
+	}
+	return nil
+}
+
 var File_taffrail_v1_admin_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_admin_service_proto_rawDesc = "" +
@@ -7512,7 +8152,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x11_log_start_offset\"l\n" +
 	"\x16DescribeClusterRequest\x12'\n" +
 	"\x0finclude_verdict\x18\x01 \x01(\bR\x0eincludeVerdict\x12)\n" +
-	"\x10include_defaults\x18\x02 \x01(\bR\x0fincludeDefaults\"\x9c\x04\n" +
+	"\x10include_defaults\x18\x02 \x01(\bR\x0fincludeDefaults\"\xcf\x04\n" +
 	"\x17DescribeClusterResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x126\n" +
@@ -7525,7 +8165,8 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x06health\x18\b \x01(\v2\x1a.taffrail.v1.ClusterHealthR\x06health\x124\n" +
 	"\averdict\x18\t \x01(\v2\x1a.taffrail.v1.HealthVerdictR\averdict\x12B\n" +
 	"\rdefault_topic\x18\n" +
-	" \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\fdefaultTopicB\x17\n" +
+	" \x01(\v2\x1d.taffrail.v1.TopicDescriptionR\fdefaultTopic\x121\n" +
+	"\x06backup\x18\v \x01(\v2\x19.taffrail.v1.BackupStatusR\x06backupB\x17\n" +
 	"\x15_active_controller_id\"\x97\x01\n" +
 	"\rHealthVerdict\x12\x18\n" +
 	"\ahealthy\x18\x01 \x01(\bR\ahealthy\x126\n" +
@@ -7921,7 +8562,58 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x06losses\x18\x05 \x03(\tR\x06losses\x12!\n" +
 	"\flost_offsets\x18\x06 \x01(\x03R\vlostOffsets\x12'\n" +
 	"\x0fskipped_offsets\x18\a \x01(\x03R\x0eskippedOffsets\x12\x1a\n" +
-	"\bwarnings\x18\b \x03(\tR\bwarnings*|\n" +
+	"\bwarnings\x18\b \x03(\tR\bwarnings\"~\n" +
+	"\fBackupStatus\x122\n" +
+	"\x06newest\x18\x01 \x01(\v2\x1a.taffrail.v1.RecoveryPointR\x06newest\x12:\n" +
+	"\x19restoring_partition_count\x18\x02 \x01(\x05R\x17restoringPartitionCount\"v\n" +
+	"\rRecoveryPoint\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\x03R\x06number\x12.\n" +
+	"\x04time\x18\x03 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\"\x1b\n" +
+	"\x19ListRecoveryPointsRequest\"U\n" +
+	"\x1aListRecoveryPointsResponse\x127\n" +
+	"\bclusters\x18\x01 \x03(\v2\x1b.taffrail.v1.ClusterBackupsR\bclusters\"\x87\x01\n" +
+	"\x0eClusterBackups\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x122\n" +
+	"\x06points\x18\x02 \x03(\v2\x1a.taffrail.v1.RecoveryPointR\x06points\x12\"\n" +
+	"\rtaken_over_by\x18\x03 \x01(\tR\vtakenOverBy\"M\n" +
+	"\x1aCreateRecoveryPointRequest\x12\x12\n" +
+	"\x04full\x18\x01 \x01(\bR\x04full\x12\x1b\n" +
+	"\tnew_store\x18\x02 \x01(\bR\bnewStore\"O\n" +
+	"\x1bCreateRecoveryPointResponse\x120\n" +
+	"\x05point\x18\x01 \x01(\v2\x1a.taffrail.v1.RecoveryPointR\x05point\"\xba\x02\n" +
+	"\x15RestoreClusterRequest\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12.\n" +
+	"\x04time\x18\x02 \x01(\v2\x1a.google.protobuf.TimestampR\x04time\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x03R\x06number\x12\x14\n" +
+	"\x05topic\x18\x04 \x01(\tR\x05topic\x12\x1b\n" +
+	"\ttake_over\x18\x05 \x01(\bR\btakeOver\x12\x14\n" +
+	"\x05force\x18\x06 \x01(\bR\x05force\x12\x1f\n" +
+	"\vaccept_loss\x18\a \x01(\bR\n" +
+	"acceptLoss\x12+\n" +
+	"\x11without_retention\x18\b \x01(\bR\x10withoutRetention\x12#\n" +
+	"\rvalidate_only\x18\t \x01(\bR\fvalidateOnly\"\x89\x02\n" +
+	"\x16RestoreClusterResponse\x120\n" +
+	"\x05point\x18\x01 \x01(\v2\x1a.taffrail.v1.RecoveryPointR\x05point\x121\n" +
+	"\x06topics\x18\x02 \x03(\v2\x19.taffrail.v1.TopicOfPointR\x06topics\x12\x1d\n" +
+	"\n" +
+	"user_count\x18\x03 \x01(\x05R\tuserCount\x12\x1d\n" +
+	"\n" +
+	"rule_count\x18\x04 \x01(\x05R\truleCount\x12\x16\n" +
+	"\x06losses\x18\x05 \x03(\tR\x06losses\x12\x1a\n" +
+	"\bwarnings\x18\x06 \x03(\tR\bwarnings\x12\x18\n" +
+	"\aresumed\x18\a \x01(\bR\aresumed\"\xda\x01\n" +
+	"\fTopicOfPoint\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12-\n" +
+	"\x12replication_factor\x18\x02 \x01(\x05R\x11replicationFactor\x12\x1a\n" +
+	"\bexcluded\x18\x03 \x01(\bR\bexcluded\x12#\n" +
+	"\rfetched_bytes\x18\x04 \x01(\x03R\ffetchedBytes\x12#\n" +
+	"\rstart_offsets\x18\x05 \x03(\x03R\fstartOffsets\x12\x1f\n" +
+	"\vend_offsets\x18\x06 \x03(\x03R\n" +
+	"endOffsets*|\n" +
 	"\fConfigSource\x12\x1d\n" +
 	"\x19CONFIG_SOURCE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13CONFIG_SOURCE_TOPIC\x10\x01\x12\x19\n" +
@@ -7992,7 +8684,7 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\x0eScramMechanism\x12\x1f\n" +
 	"\x1bSCRAM_MECHANISM_UNSPECIFIED\x10\x00\x12\x1b\n" +
 	"\x17SCRAM_MECHANISM_SHA_256\x10\x01\x12\x1b\n" +
-	"\x17SCRAM_MECHANISM_SHA_512\x10\x022\xa3\x14\n" +
+	"\x17SCRAM_MECHANISM_SHA_512\x10\x022\xcf\x16\n" +
 	"\fAdminService\x12P\n" +
 	"\vCreateTopic\x12\x1f.taffrail.v1.CreateTopicRequest\x1a .taffrail.v1.CreateTopicResponse\x12P\n" +
 	"\vDeleteTopic\x12\x1f.taffrail.v1.DeleteTopicRequest\x1a .taffrail.v1.DeleteTopicResponse\x12S\n" +
@@ -8023,7 +8715,10 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\vAlterAccess\x12\x1f.taffrail.v1.AlterAccessRequest\x1a .taffrail.v1.AlterAccessResponse\x12Y\n" +
 	"\x0eDescribeAccess\x12\".taffrail.v1.DescribeAccessRequest\x1a#.taffrail.v1.DescribeAccessResponse\x12P\n" +
 	"\vCheckAccess\x12\x1f.taffrail.v1.CheckAccessRequest\x1a .taffrail.v1.CheckAccessResponse\x12Y\n" +
-	"\x0eDescribeCaller\x12\".taffrail.v1.DescribeCallerRequest\x1a#.taffrail.v1.DescribeCallerResponseB_\n" +
+	"\x0eDescribeCaller\x12\".taffrail.v1.DescribeCallerRequest\x1a#.taffrail.v1.DescribeCallerResponse\x12e\n" +
+	"\x12ListRecoveryPoints\x12&.taffrail.v1.ListRecoveryPointsRequest\x1a'.taffrail.v1.ListRecoveryPointsResponse\x12h\n" +
+	"\x13CreateRecoveryPoint\x12'.taffrail.v1.CreateRecoveryPointRequest\x1a(.taffrail.v1.CreateRecoveryPointResponse\x12Y\n" +
+	"\x0eRestoreCluster\x12\".taffrail.v1.RestoreClusterRequest\x1a#.taffrail.v1.RestoreClusterResponseB_\n" +
 	"\x12io.taffrail.api.v1B\x11AdminServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -8039,7 +8734,7 @@ func file_taffrail_v1_admin_service_proto_rawDescGZIP() []byte {
 }
 
 var file_taffrail_v1_admin_service_proto_enumTypes = make([]protoimpl.EnumInfo, 12)
-var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 102)
+var file_taffrail_v1_admin_service_proto_msgTypes = make([]protoimpl.MessageInfo, 112)
 var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(ConfigSource)(0),                            // 0: taffrail.v1.ConfigSource
 	(ReplicaState)(0),                            // 1: taffrail.v1.ReplicaState
@@ -8152,24 +8847,34 @@ var file_taffrail_v1_admin_service_proto_goTypes = []any{
 	(*PartitionTier)(nil),                        // 108: taffrail.v1.PartitionTier
 	(*RestoreTopicRequest)(nil),                  // 109: taffrail.v1.RestoreTopicRequest
 	(*RestoreTopicResponse)(nil),                 // 110: taffrail.v1.RestoreTopicResponse
-	nil,                                          // 111: taffrail.v1.CreateTopicRequest.ConfigsEntry
-	nil,                                          // 112: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
-	nil,                                          // 113: taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	(*durationpb.Duration)(nil),                  // 114: google.protobuf.Duration
-	(Partitioner)(0),                             // 115: taffrail.v1.Partitioner
-	(*status.Status)(nil),                        // 116: google.rpc.Status
-	(*MetadataVersion)(nil),                      // 117: taffrail.v1.MetadataVersion
-	(*timestamppb.Timestamp)(nil),                // 118: google.protobuf.Timestamp
+	(*BackupStatus)(nil),                         // 111: taffrail.v1.BackupStatus
+	(*RecoveryPoint)(nil),                        // 112: taffrail.v1.RecoveryPoint
+	(*ListRecoveryPointsRequest)(nil),            // 113: taffrail.v1.ListRecoveryPointsRequest
+	(*ListRecoveryPointsResponse)(nil),           // 114: taffrail.v1.ListRecoveryPointsResponse
+	(*ClusterBackups)(nil),                       // 115: taffrail.v1.ClusterBackups
+	(*CreateRecoveryPointRequest)(nil),           // 116: taffrail.v1.CreateRecoveryPointRequest
+	(*CreateRecoveryPointResponse)(nil),          // 117: taffrail.v1.CreateRecoveryPointResponse
+	(*RestoreClusterRequest)(nil),                // 118: taffrail.v1.RestoreClusterRequest
+	(*RestoreClusterResponse)(nil),               // 119: taffrail.v1.RestoreClusterResponse
+	(*TopicOfPoint)(nil),                         // 120: taffrail.v1.TopicOfPoint
+	nil,                                          // 121: taffrail.v1.CreateTopicRequest.ConfigsEntry
+	nil,                                          // 122: taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	nil,                                          // 123: taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	(*durationpb.Duration)(nil),                  // 124: google.protobuf.Duration
+	(Partitioner)(0),                             // 125: taffrail.v1.Partitioner
+	(*status.Status)(nil),                        // 126: google.rpc.Status
+	(*MetadataVersion)(nil),                      // 127: taffrail.v1.MetadataVersion
+	(*timestamppb.Timestamp)(nil),                // 128: google.protobuf.Timestamp
 }
 var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
-	111, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
+	121, // 0: taffrail.v1.CreateTopicRequest.configs:type_name -> taffrail.v1.CreateTopicRequest.ConfigsEntry
 	13,  // 1: taffrail.v1.CreateTopicRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
 	23,  // 2: taffrail.v1.CreateTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
 	19,  // 3: taffrail.v1.ListTopicsResponse.topics:type_name -> taffrail.v1.TopicSummary
 	20,  // 4: taffrail.v1.TopicSummary.statistics:type_name -> taffrail.v1.TopicStatistics
-	114, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
+	124, // 5: taffrail.v1.TopicStatistics.upload_lag:type_name -> google.protobuf.Duration
 	23,  // 6: taffrail.v1.DescribeTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	115, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
+	125, // 7: taffrail.v1.TopicDescription.partitioner:type_name -> taffrail.v1.Partitioner
 	24,  // 8: taffrail.v1.TopicDescription.configs:type_name -> taffrail.v1.ConfigEntry
 	25,  // 9: taffrail.v1.TopicDescription.partitions:type_name -> taffrail.v1.PartitionDescription
 	0,   // 10: taffrail.v1.ConfigEntry.source:type_name -> taffrail.v1.ConfigSource
@@ -8178,8 +8883,8 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	108, // 13: taffrail.v1.PartitionDescription.tier:type_name -> taffrail.v1.PartitionTier
 	1,   // 14: taffrail.v1.ReplicaDescription.state:type_name -> taffrail.v1.ReplicaState
 	28,  // 15: taffrail.v1.ReplicaDescription.progress:type_name -> taffrail.v1.ReplicaProgress
-	114, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
-	112, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
+	124, // 16: taffrail.v1.ReplicaProgress.lag_time:type_name -> google.protobuf.Duration
+	122, // 17: taffrail.v1.AlterTopicConfigRequest.configs:type_name -> taffrail.v1.AlterTopicConfigRequest.ConfigsEntry
 	24,  // 18: taffrail.v1.AlterTopicConfigResponse.configs:type_name -> taffrail.v1.ConfigEntry
 	13,  // 19: taffrail.v1.CreatePartitionsRequest.assignments:type_name -> taffrail.v1.ReplicaAssignment
 	25,  // 20: taffrail.v1.CreatePartitionsResponse.partitions:type_name -> taffrail.v1.PartitionDescription
@@ -8187,160 +8892,175 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	33,  // 22: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
 	37,  // 23: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
 	33,  // 24: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	116, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	117, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	126, // 25: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	127, // 26: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
 	42,  // 27: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
 	43,  // 28: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
 	40,  // 29: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
 	23,  // 30: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
-	41,  // 31: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	41,  // 32: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
-	2,   // 33: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	47,  // 34: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	46,  // 35: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	41,  // 36: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
-	114, // 37: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 38: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	114, // 39: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	50,  // 40: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	42,  // 41: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	52,  // 42: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	53,  // 43: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	118, // 44: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	117, // 45: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	51,  // 46: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 47: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 48: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 49: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	117, // 50: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	56,  // 51: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	42,  // 52: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	19,  // 53: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	19,  // 54: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	57,  // 55: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	58,  // 56: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	25,  // 57: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	60,  // 58: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	33,  // 59: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	13,  // 60: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	61,  // 61: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	63,  // 62: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	33,  // 63: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	69,  // 64: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	116, // 65: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	60,  // 66: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	66,  // 67: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
-	69,  // 68: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	33,  // 69: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 70: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	33,  // 71: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	72,  // 72: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	33,  // 73: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	116, // 74: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	75,  // 75: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	33,  // 76: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 77: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	76,  // 78: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	116, // 79: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	42,  // 80: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	33,  // 81: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	42,  // 82: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	33,  // 83: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	84,  // 84: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	47,  // 85: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	84,  // 86: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	47,  // 87: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	93,  // 88: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 89: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 90: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	93,  // 91: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	93,  // 92: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	92,  // 93: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	92,  // 94: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	94,  // 95: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	96,  // 96: taffrail.v1.AlterAccessRequest.users:type_name -> taffrail.v1.UserChange
-	98,  // 97: taffrail.v1.AlterAccessRequest.added_kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	98,  // 98: taffrail.v1.AlterAccessRequest.removed_kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	97,  // 99: taffrail.v1.UserChange.verifiers:type_name -> taffrail.v1.ScramVerifier
-	11,  // 100: taffrail.v1.UserChange.removed_mechanisms:type_name -> taffrail.v1.ScramMechanism
-	11,  // 101: taffrail.v1.ScramVerifier.mechanism:type_name -> taffrail.v1.ScramMechanism
-	93,  // 102: taffrail.v1.KafkaAcl.principal:type_name -> taffrail.v1.AclName
-	93,  // 103: taffrail.v1.KafkaAcl.resource_name:type_name -> taffrail.v1.AclName
-	92,  // 104: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	94,  // 105: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	102, // 106: taffrail.v1.DescribeAccessResponse.users:type_name -> taffrail.v1.UserDescription
-	98,  // 107: taffrail.v1.DescribeAccessResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	103, // 108: taffrail.v1.UserDescription.mechanisms:type_name -> taffrail.v1.UserMechanism
-	11,  // 109: taffrail.v1.UserMechanism.mechanism:type_name -> taffrail.v1.ScramMechanism
-	9,   // 110: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 111: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	92,  // 112: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	92,  // 113: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	94,  // 114: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	114, // 115: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
-	113, // 116: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	23,  // 117: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	12,  // 118: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	15,  // 119: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	109, // 120: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
-	17,  // 121: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	21,  // 122: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	29,  // 123: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	31,  // 124: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	34,  // 125: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	38,  // 126: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	44,  // 127: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	48,  // 128: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	54,  // 129: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	59,  // 130: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	64,  // 131: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	67,  // 132: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	70,  // 133: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	73,  // 134: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	77,  // 135: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	79,  // 136: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	81,  // 137: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	83,  // 138: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	86,  // 139: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	88,  // 140: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	90,  // 141: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	95,  // 142: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	100, // 143: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	104, // 144: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	106, // 145: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	14,  // 146: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	16,  // 147: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	110, // 148: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
-	18,  // 149: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	22,  // 150: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	30,  // 151: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	32,  // 152: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	36,  // 153: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	39,  // 154: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	45,  // 155: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	49,  // 156: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	55,  // 157: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	62,  // 158: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	65,  // 159: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	68,  // 160: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	71,  // 161: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	74,  // 162: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	78,  // 163: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	80,  // 164: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	82,  // 165: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	85,  // 166: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	87,  // 167: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	89,  // 168: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	91,  // 169: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	99,  // 170: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	101, // 171: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	105, // 172: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	107, // 173: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	146, // [146:174] is the sub-list for method output_type
-	118, // [118:146] is the sub-list for method input_type
-	118, // [118:118] is the sub-list for extension type_name
-	118, // [118:118] is the sub-list for extension extendee
-	0,   // [0:118] is the sub-list for field type_name
+	111, // 31: taffrail.v1.DescribeClusterResponse.backup:type_name -> taffrail.v1.BackupStatus
+	41,  // 32: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	41,  // 33: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	2,   // 34: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	47,  // 35: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	46,  // 36: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	41,  // 37: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
+	124, // 38: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 39: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	124, // 40: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	50,  // 41: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	42,  // 42: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	52,  // 43: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	53,  // 44: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	128, // 45: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	127, // 46: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	51,  // 47: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 48: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 49: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 50: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	127, // 51: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	56,  // 52: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	42,  // 53: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	19,  // 54: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	19,  // 55: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	57,  // 56: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	58,  // 57: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	25,  // 58: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	60,  // 59: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	33,  // 60: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	13,  // 61: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	61,  // 62: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	63,  // 63: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	33,  // 64: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	69,  // 65: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	126, // 66: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	60,  // 67: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	66,  // 68: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
+	69,  // 69: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	33,  // 70: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 71: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	33,  // 72: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	72,  // 73: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	33,  // 74: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	126, // 75: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	75,  // 76: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	33,  // 77: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 78: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	76,  // 79: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	126, // 80: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	42,  // 81: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	33,  // 82: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	42,  // 83: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	33,  // 84: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	84,  // 85: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	47,  // 86: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	84,  // 87: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	47,  // 88: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	93,  // 89: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 90: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 91: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	93,  // 92: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	93,  // 93: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	92,  // 94: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	92,  // 95: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	94,  // 96: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	96,  // 97: taffrail.v1.AlterAccessRequest.users:type_name -> taffrail.v1.UserChange
+	98,  // 98: taffrail.v1.AlterAccessRequest.added_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	98,  // 99: taffrail.v1.AlterAccessRequest.removed_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	97,  // 100: taffrail.v1.UserChange.verifiers:type_name -> taffrail.v1.ScramVerifier
+	11,  // 101: taffrail.v1.UserChange.removed_mechanisms:type_name -> taffrail.v1.ScramMechanism
+	11,  // 102: taffrail.v1.ScramVerifier.mechanism:type_name -> taffrail.v1.ScramMechanism
+	93,  // 103: taffrail.v1.KafkaAcl.principal:type_name -> taffrail.v1.AclName
+	93,  // 104: taffrail.v1.KafkaAcl.resource_name:type_name -> taffrail.v1.AclName
+	92,  // 105: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	94,  // 106: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	102, // 107: taffrail.v1.DescribeAccessResponse.users:type_name -> taffrail.v1.UserDescription
+	98,  // 108: taffrail.v1.DescribeAccessResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	103, // 109: taffrail.v1.UserDescription.mechanisms:type_name -> taffrail.v1.UserMechanism
+	11,  // 110: taffrail.v1.UserMechanism.mechanism:type_name -> taffrail.v1.ScramMechanism
+	9,   // 111: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 112: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	92,  // 113: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	92,  // 114: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	94,  // 115: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	124, // 116: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	123, // 117: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	23,  // 118: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	112, // 119: taffrail.v1.BackupStatus.newest:type_name -> taffrail.v1.RecoveryPoint
+	128, // 120: taffrail.v1.RecoveryPoint.time:type_name -> google.protobuf.Timestamp
+	115, // 121: taffrail.v1.ListRecoveryPointsResponse.clusters:type_name -> taffrail.v1.ClusterBackups
+	112, // 122: taffrail.v1.ClusterBackups.points:type_name -> taffrail.v1.RecoveryPoint
+	112, // 123: taffrail.v1.CreateRecoveryPointResponse.point:type_name -> taffrail.v1.RecoveryPoint
+	128, // 124: taffrail.v1.RestoreClusterRequest.time:type_name -> google.protobuf.Timestamp
+	112, // 125: taffrail.v1.RestoreClusterResponse.point:type_name -> taffrail.v1.RecoveryPoint
+	120, // 126: taffrail.v1.RestoreClusterResponse.topics:type_name -> taffrail.v1.TopicOfPoint
+	12,  // 127: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	15,  // 128: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	109, // 129: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	17,  // 130: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	21,  // 131: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	29,  // 132: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	31,  // 133: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	34,  // 134: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	38,  // 135: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	44,  // 136: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	48,  // 137: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	54,  // 138: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	59,  // 139: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	64,  // 140: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	67,  // 141: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	70,  // 142: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	73,  // 143: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	77,  // 144: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	79,  // 145: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	81,  // 146: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	83,  // 147: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	86,  // 148: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	88,  // 149: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	90,  // 150: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	95,  // 151: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	100, // 152: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	104, // 153: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	106, // 154: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	113, // 155: taffrail.v1.AdminService.ListRecoveryPoints:input_type -> taffrail.v1.ListRecoveryPointsRequest
+	116, // 156: taffrail.v1.AdminService.CreateRecoveryPoint:input_type -> taffrail.v1.CreateRecoveryPointRequest
+	118, // 157: taffrail.v1.AdminService.RestoreCluster:input_type -> taffrail.v1.RestoreClusterRequest
+	14,  // 158: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	16,  // 159: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	110, // 160: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	18,  // 161: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	22,  // 162: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	30,  // 163: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	32,  // 164: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	36,  // 165: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	39,  // 166: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	45,  // 167: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	49,  // 168: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	55,  // 169: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	62,  // 170: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	65,  // 171: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	68,  // 172: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	71,  // 173: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	74,  // 174: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	78,  // 175: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	80,  // 176: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	82,  // 177: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	85,  // 178: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	87,  // 179: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	89,  // 180: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	91,  // 181: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	99,  // 182: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	101, // 183: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	105, // 184: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	107, // 185: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	114, // 186: taffrail.v1.AdminService.ListRecoveryPoints:output_type -> taffrail.v1.ListRecoveryPointsResponse
+	117, // 187: taffrail.v1.AdminService.CreateRecoveryPoint:output_type -> taffrail.v1.CreateRecoveryPointResponse
+	119, // 188: taffrail.v1.AdminService.RestoreCluster:output_type -> taffrail.v1.RestoreClusterResponse
+	158, // [158:189] is the sub-list for method output_type
+	127, // [127:158] is the sub-list for method input_type
+	127, // [127:127] is the sub-list for extension type_name
+	127, // [127:127] is the sub-list for extension extendee
+	0,   // [0:127] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }
@@ -8386,7 +9106,7 @@ func file_taffrail_v1_admin_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_admin_service_proto_rawDesc), len(file_taffrail_v1_admin_service_proto_rawDesc)),
 			NumEnums:      12,
-			NumMessages:   102,
+			NumMessages:   112,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -47,6 +47,9 @@ const (
 	AdminService_DescribeAccess_FullMethodName               = "/taffrail.v1.AdminService/DescribeAccess"
 	AdminService_CheckAccess_FullMethodName                  = "/taffrail.v1.AdminService/CheckAccess"
 	AdminService_DescribeCaller_FullMethodName               = "/taffrail.v1.AdminService/DescribeCaller"
+	AdminService_ListRecoveryPoints_FullMethodName           = "/taffrail.v1.AdminService/ListRecoveryPoints"
+	AdminService_CreateRecoveryPoint_FullMethodName          = "/taffrail.v1.AdminService/CreateRecoveryPoint"
+	AdminService_RestoreCluster_FullMethodName               = "/taffrail.v1.AdminService/RestoreCluster"
 )
 
 // AdminServiceClient is the client API for AdminService service.
@@ -81,6 +84,9 @@ type AdminServiceClient interface {
 	DescribeAccess(ctx context.Context, in *DescribeAccessRequest, opts ...grpc.CallOption) (*DescribeAccessResponse, error)
 	CheckAccess(ctx context.Context, in *CheckAccessRequest, opts ...grpc.CallOption) (*CheckAccessResponse, error)
 	DescribeCaller(ctx context.Context, in *DescribeCallerRequest, opts ...grpc.CallOption) (*DescribeCallerResponse, error)
+	ListRecoveryPoints(ctx context.Context, in *ListRecoveryPointsRequest, opts ...grpc.CallOption) (*ListRecoveryPointsResponse, error)
+	CreateRecoveryPoint(ctx context.Context, in *CreateRecoveryPointRequest, opts ...grpc.CallOption) (*CreateRecoveryPointResponse, error)
+	RestoreCluster(ctx context.Context, in *RestoreClusterRequest, opts ...grpc.CallOption) (*RestoreClusterResponse, error)
 }
 
 type adminServiceClient struct {
@@ -380,6 +386,36 @@ func (c *adminServiceClient) DescribeCaller(ctx context.Context, in *DescribeCal
 	return out, nil
 }
 
+func (c *adminServiceClient) ListRecoveryPoints(ctx context.Context, in *ListRecoveryPointsRequest, opts ...grpc.CallOption) (*ListRecoveryPointsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListRecoveryPointsResponse)
+	err := c.cc.Invoke(ctx, AdminService_ListRecoveryPoints_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) CreateRecoveryPoint(ctx context.Context, in *CreateRecoveryPointRequest, opts ...grpc.CallOption) (*CreateRecoveryPointResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CreateRecoveryPointResponse)
+	err := c.cc.Invoke(ctx, AdminService_CreateRecoveryPoint_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *adminServiceClient) RestoreCluster(ctx context.Context, in *RestoreClusterRequest, opts ...grpc.CallOption) (*RestoreClusterResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreClusterResponse)
+	err := c.cc.Invoke(ctx, AdminService_RestoreCluster_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AdminServiceServer is the server API for AdminService service.
 // All implementations must embed UnimplementedAdminServiceServer
 // for forward compatibility.
@@ -412,6 +448,9 @@ type AdminServiceServer interface {
 	DescribeAccess(context.Context, *DescribeAccessRequest) (*DescribeAccessResponse, error)
 	CheckAccess(context.Context, *CheckAccessRequest) (*CheckAccessResponse, error)
 	DescribeCaller(context.Context, *DescribeCallerRequest) (*DescribeCallerResponse, error)
+	ListRecoveryPoints(context.Context, *ListRecoveryPointsRequest) (*ListRecoveryPointsResponse, error)
+	CreateRecoveryPoint(context.Context, *CreateRecoveryPointRequest) (*CreateRecoveryPointResponse, error)
+	RestoreCluster(context.Context, *RestoreClusterRequest) (*RestoreClusterResponse, error)
 	mustEmbedUnimplementedAdminServiceServer()
 }
 
@@ -505,6 +544,15 @@ func (UnimplementedAdminServiceServer) CheckAccess(context.Context, *CheckAccess
 }
 func (UnimplementedAdminServiceServer) DescribeCaller(context.Context, *DescribeCallerRequest) (*DescribeCallerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DescribeCaller not implemented")
+}
+func (UnimplementedAdminServiceServer) ListRecoveryPoints(context.Context, *ListRecoveryPointsRequest) (*ListRecoveryPointsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListRecoveryPoints not implemented")
+}
+func (UnimplementedAdminServiceServer) CreateRecoveryPoint(context.Context, *CreateRecoveryPointRequest) (*CreateRecoveryPointResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CreateRecoveryPoint not implemented")
+}
+func (UnimplementedAdminServiceServer) RestoreCluster(context.Context, *RestoreClusterRequest) (*RestoreClusterResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method RestoreCluster not implemented")
 }
 func (UnimplementedAdminServiceServer) mustEmbedUnimplementedAdminServiceServer() {}
 func (UnimplementedAdminServiceServer) testEmbeddedByValue()                      {}
@@ -1024,6 +1072,60 @@ func _AdminService_DescribeCaller_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _AdminService_ListRecoveryPoints_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListRecoveryPointsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).ListRecoveryPoints(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_ListRecoveryPoints_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).ListRecoveryPoints(ctx, req.(*ListRecoveryPointsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_CreateRecoveryPoint_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CreateRecoveryPointRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).CreateRecoveryPoint(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_CreateRecoveryPoint_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).CreateRecoveryPoint(ctx, req.(*CreateRecoveryPointRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _AdminService_RestoreCluster_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreClusterRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AdminServiceServer).RestoreCluster(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: AdminService_RestoreCluster_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AdminServiceServer).RestoreCluster(ctx, req.(*RestoreClusterRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // AdminService_ServiceDesc is the grpc.ServiceDesc for AdminService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -1138,6 +1240,18 @@ var AdminService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DescribeCaller",
 			Handler:    _AdminService_DescribeCaller_Handler,
+		},
+		{
+			MethodName: "ListRecoveryPoints",
+			Handler:    _AdminService_ListRecoveryPoints_Handler,
+		},
+		{
+			MethodName: "CreateRecoveryPoint",
+			Handler:    _AdminService_CreateRecoveryPoint_Handler,
+		},
+		{
+			MethodName: "RestoreCluster",
+			Handler:    _AdminService_RestoreCluster_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

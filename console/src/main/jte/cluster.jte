@@ -43,6 +43,9 @@
     @template.part.stat(label = "Topics", value = count(cluster.health().topicCount()))
     @template.part.stat(label = "Partitions", value = count(cluster.health().partitionCount()))
     @template.part.stat(label = "Being moved", value = count(cluster.health().reassigningPartitionCount()))
+    @if(health.value().flatMap(HealthVerdict::newestRecoveryPoint).isPresent())
+      @template.part.stat(label = "Age of the newest backup", value = age(health.value().get().newestRecoveryPoint().get()))
+    @endif
     @template.part.rates(rates = throughput.total())
   </dl>
   <div class="columns">

@@ -502,7 +502,7 @@ class DescribeClusterRequest(_message.Message):
     def __init__(self, include_verdict: bool = ..., include_defaults: bool = ...) -> None: ...
 
 class DescribeClusterResponse(_message.Message):
-    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health", "verdict", "default_topic")
+    __slots__ = ("cluster_id", "version", "active_controller_id", "controller_ids", "feature_level", "max_feature_level", "brokers", "health", "verdict", "default_topic", "backup")
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     ACTIVE_CONTROLLER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -513,6 +513,7 @@ class DescribeClusterResponse(_message.Message):
     HEALTH_FIELD_NUMBER: _ClassVar[int]
     VERDICT_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_TOPIC_FIELD_NUMBER: _ClassVar[int]
+    BACKUP_FIELD_NUMBER: _ClassVar[int]
     cluster_id: str
     version: _log_service_pb2.MetadataVersion
     active_controller_id: int
@@ -523,7 +524,8 @@ class DescribeClusterResponse(_message.Message):
     health: ClusterHealth
     verdict: HealthVerdict
     default_topic: TopicDescription
-    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ..., default_topic: _Optional[_Union[TopicDescription, _Mapping]] = ...) -> None: ...
+    backup: BackupStatus
+    def __init__(self, cluster_id: _Optional[str] = ..., version: _Optional[_Union[_log_service_pb2.MetadataVersion, _Mapping]] = ..., active_controller_id: _Optional[int] = ..., controller_ids: _Optional[_Iterable[int]] = ..., feature_level: _Optional[int] = ..., max_feature_level: _Optional[int] = ..., brokers: _Optional[_Iterable[_Union[BrokerSummary, _Mapping]]] = ..., health: _Optional[_Union[ClusterHealth, _Mapping]] = ..., verdict: _Optional[_Union[HealthVerdict, _Mapping]] = ..., default_topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., backup: _Optional[_Union[BackupStatus, _Mapping]] = ...) -> None: ...
 
 class HealthVerdict(_message.Message):
     __slots__ = ("healthy", "problems", "notices")
@@ -1331,3 +1333,111 @@ class RestoreTopicResponse(_message.Message):
     skipped_offsets: int
     warnings: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, topic: _Optional[_Union[TopicDescription, _Mapping]] = ..., source_tier_id: _Optional[str] = ..., missing_partitions: _Optional[_Iterable[int]] = ..., existed: bool = ..., losses: _Optional[_Iterable[str]] = ..., lost_offsets: _Optional[int] = ..., skipped_offsets: _Optional[int] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class BackupStatus(_message.Message):
+    __slots__ = ("newest", "restoring_partition_count")
+    NEWEST_FIELD_NUMBER: _ClassVar[int]
+    RESTORING_PARTITION_COUNT_FIELD_NUMBER: _ClassVar[int]
+    newest: RecoveryPoint
+    restoring_partition_count: int
+    def __init__(self, newest: _Optional[_Union[RecoveryPoint, _Mapping]] = ..., restoring_partition_count: _Optional[int] = ...) -> None: ...
+
+class RecoveryPoint(_message.Message):
+    __slots__ = ("cluster_id", "number", "time")
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    TIME_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    number: int
+    time: _timestamp_pb2.Timestamp
+    def __init__(self, cluster_id: _Optional[str] = ..., number: _Optional[int] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+
+class ListRecoveryPointsRequest(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
+
+class ListRecoveryPointsResponse(_message.Message):
+    __slots__ = ("clusters",)
+    CLUSTERS_FIELD_NUMBER: _ClassVar[int]
+    clusters: _containers.RepeatedCompositeFieldContainer[ClusterBackups]
+    def __init__(self, clusters: _Optional[_Iterable[_Union[ClusterBackups, _Mapping]]] = ...) -> None: ...
+
+class ClusterBackups(_message.Message):
+    __slots__ = ("cluster_id", "points", "taken_over_by")
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    POINTS_FIELD_NUMBER: _ClassVar[int]
+    TAKEN_OVER_BY_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    points: _containers.RepeatedCompositeFieldContainer[RecoveryPoint]
+    taken_over_by: str
+    def __init__(self, cluster_id: _Optional[str] = ..., points: _Optional[_Iterable[_Union[RecoveryPoint, _Mapping]]] = ..., taken_over_by: _Optional[str] = ...) -> None: ...
+
+class CreateRecoveryPointRequest(_message.Message):
+    __slots__ = ("full", "new_store")
+    FULL_FIELD_NUMBER: _ClassVar[int]
+    NEW_STORE_FIELD_NUMBER: _ClassVar[int]
+    full: bool
+    new_store: bool
+    def __init__(self, full: bool = ..., new_store: bool = ...) -> None: ...
+
+class CreateRecoveryPointResponse(_message.Message):
+    __slots__ = ("point",)
+    POINT_FIELD_NUMBER: _ClassVar[int]
+    point: RecoveryPoint
+    def __init__(self, point: _Optional[_Union[RecoveryPoint, _Mapping]] = ...) -> None: ...
+
+class RestoreClusterRequest(_message.Message):
+    __slots__ = ("cluster_id", "time", "number", "topic", "take_over", "force", "accept_loss", "without_retention", "validate_only")
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
+    TIME_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    TAKE_OVER_FIELD_NUMBER: _ClassVar[int]
+    FORCE_FIELD_NUMBER: _ClassVar[int]
+    ACCEPT_LOSS_FIELD_NUMBER: _ClassVar[int]
+    WITHOUT_RETENTION_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    cluster_id: str
+    time: _timestamp_pb2.Timestamp
+    number: int
+    topic: str
+    take_over: bool
+    force: bool
+    accept_loss: bool
+    without_retention: bool
+    validate_only: bool
+    def __init__(self, cluster_id: _Optional[str] = ..., time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., number: _Optional[int] = ..., topic: _Optional[str] = ..., take_over: bool = ..., force: bool = ..., accept_loss: bool = ..., without_retention: bool = ..., validate_only: bool = ...) -> None: ...
+
+class RestoreClusterResponse(_message.Message):
+    __slots__ = ("point", "topics", "user_count", "rule_count", "losses", "warnings", "resumed")
+    POINT_FIELD_NUMBER: _ClassVar[int]
+    TOPICS_FIELD_NUMBER: _ClassVar[int]
+    USER_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RULE_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LOSSES_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    RESUMED_FIELD_NUMBER: _ClassVar[int]
+    point: RecoveryPoint
+    topics: _containers.RepeatedCompositeFieldContainer[TopicOfPoint]
+    user_count: int
+    rule_count: int
+    losses: _containers.RepeatedScalarFieldContainer[str]
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    resumed: bool
+    def __init__(self, point: _Optional[_Union[RecoveryPoint, _Mapping]] = ..., topics: _Optional[_Iterable[_Union[TopicOfPoint, _Mapping]]] = ..., user_count: _Optional[int] = ..., rule_count: _Optional[int] = ..., losses: _Optional[_Iterable[str]] = ..., warnings: _Optional[_Iterable[str]] = ..., resumed: bool = ...) -> None: ...
+
+class TopicOfPoint(_message.Message):
+    __slots__ = ("topic", "replication_factor", "excluded", "fetched_bytes", "start_offsets", "end_offsets")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    EXCLUDED_FIELD_NUMBER: _ClassVar[int]
+    FETCHED_BYTES_FIELD_NUMBER: _ClassVar[int]
+    START_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    END_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    replication_factor: int
+    excluded: bool
+    fetched_bytes: int
+    start_offsets: _containers.RepeatedScalarFieldContainer[int]
+    end_offsets: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, topic: _Optional[str] = ..., replication_factor: _Optional[int] = ..., excluded: bool = ..., fetched_bytes: _Optional[int] = ..., start_offsets: _Optional[_Iterable[int]] = ..., end_offsets: _Optional[_Iterable[int]] = ...) -> None: ...

@@ -174,6 +174,21 @@ class AdminServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.FromString,
                 _registered_method=True)
+        self.ListRecoveryPoints = channel.unary_unary(
+                '/taffrail.v1.AdminService/ListRecoveryPoints',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsResponse.FromString,
+                _registered_method=True)
+        self.CreateRecoveryPoint = channel.unary_unary(
+                '/taffrail.v1.AdminService/CreateRecoveryPoint',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointResponse.FromString,
+                _registered_method=True)
+        self.RestoreCluster = channel.unary_unary(
+                '/taffrail.v1.AdminService/RestoreCluster',
+                request_serializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterResponse.FromString,
+                _registered_method=True)
 
 
 class AdminServiceServicer(object):
@@ -347,6 +362,24 @@ class AdminServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListRecoveryPoints(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def CreateRecoveryPoint(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def RestoreCluster(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_AdminServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -489,6 +522,21 @@ def add_AdminServiceServicer_to_server(servicer, server):
                     servicer.DescribeCaller,
                     request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.SerializeToString,
+            ),
+            'ListRecoveryPoints': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListRecoveryPoints,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsResponse.SerializeToString,
+            ),
+            'CreateRecoveryPoint': grpc.unary_unary_rpc_method_handler(
+                    servicer.CreateRecoveryPoint,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointResponse.SerializeToString,
+            ),
+            'RestoreCluster': grpc.unary_unary_rpc_method_handler(
+                    servicer.RestoreCluster,
+                    request_deserializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -1247,6 +1295,87 @@ class AdminService(object):
             '/taffrail.v1.AdminService/DescribeCaller',
             taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerRequest.SerializeToString,
             taffrail_dot_v1_dot_admin__service__pb2.DescribeCallerResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListRecoveryPoints(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/ListRecoveryPoints',
+            taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.ListRecoveryPointsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def CreateRecoveryPoint(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/CreateRecoveryPoint',
+            taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.CreateRecoveryPointResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def RestoreCluster(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.AdminService/RestoreCluster',
+            taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterRequest.SerializeToString,
+            taffrail_dot_v1_dot_admin__service__pb2.RestoreClusterResponse.FromString,
             options,
             channel_credentials,
             insecure,

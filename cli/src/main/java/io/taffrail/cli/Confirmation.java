@@ -9,20 +9,39 @@ import java.io.InputStreamReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Question before a harmful change. Scripts are not asked, even if they run at a terminal. */
+/** Question before a harmful change. */
 public final class Confirmation {
     private Confirmation() {}
 
-    /** Fails unless the user agrees. Does nothing if nobody has typed the command. */
+    /** Fails unless the user agrees. Scripts are not asked, even if they run at a terminal. */
     public static void require(Streams streams, String question) throws IOException {
         if (!streams.typed()) {
             return;
         }
-        streams.err().overwrite(question + " [y/N] ");
-        String answer = new BufferedReader(new InputStreamReader(streams.in(), UTF_8)).readLine();
-        if (answer == null || !answer.strip().matches("(?i)y|yes")) {
+        if (!agrees(streams, question)) {
             throw new CommandFailedException("not confirmed. Nothing was changed");
         }
+    }
+
+    /** Fails unless the user agrees, also in a script, which must give {@code option} instead. */
+    public static void requireAlways(Streams streams, String question, String option)
+            throws IOException {
+        if (!agrees(streams, question)) {
+
+            throw new CommandFailedException(
+                    "not confirmed. Nothing was changed. To go on without the question, give "
+                            + option);
+        }
+    }
+
+    private static boolean agrees(Streams streams, String question) throws IOException {
+        if (streams.terminal()) {
+            streams.err().overwrite(question + " [y/N] ");
+        } else {
+            streams.err().println(question + " [y/N]");
+        }
+        String answer = new BufferedReader(new InputStreamReader(streams.in(), UTF_8)).readLine();
+        return answer != null && answer.strip().matches("(?i)y|yes");
     }
 
     /**

@@ -5,6 +5,7 @@ import io.taffrail.cli.access.AclCommand;
 import io.taffrail.cli.access.QuotaCommand;
 import io.taffrail.cli.access.UserCommand;
 import io.taffrail.cli.apply.ApplyCommand;
+import io.taffrail.cli.backup.BackupCommand;
 import io.taffrail.cli.bench.BenchCommand;
 import io.taffrail.cli.cluster.BrokerCommand;
 import io.taffrail.cli.cluster.ClusterCommand;
@@ -159,6 +160,7 @@ public final class Main {
         commands.put("transaction", () -> TransactionCommand.group(streams, connection));
         commands.put("cluster", () -> ClusterCommand.group(streams, connection));
         commands.put("broker", () -> BrokerCommand.group(streams, connection));
+        commands.put("backup", () -> BackupCommand.group(streams, connection));
         commands.put("security", () -> new SecurityCommand(streams));
         commands.put("user", () -> new UserCommand(streams, connection));
         commands.put("acl", () -> new AclCommand(streams, connection));

@@ -27,7 +27,9 @@ class OperationsPageTest {
                     "operate/restart-upgrade.md",
                     "operate/cluster-size.md",
                     "operate/backup.md",
-                    "operate/restore.md",
+                    "reference/backups.md",
+                    "reference/file-copies.md",
+                    "reference/topic-restore.md",
                     "operate/alerts.md",
                     "operate/disasters.md",
                     "reference/practice-cluster.md",
@@ -77,7 +79,7 @@ class OperationsPageTest {
         String text = pages().replaceAll("(?s)```.*?```", "");
         List<String> commands =
                 find(
-                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery|transaction|group|queue|tier)\\s[a-z][^`]*)`",
+                        "`(?:taffrail )?((?:topic|cluster|broker|log|acl|bench|recovery|transaction|group|queue|tier|backup)\\s[a-z][^`]*)`",
                         text);
 
         assertThat(commands)

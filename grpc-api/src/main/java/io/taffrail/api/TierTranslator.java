@@ -91,7 +91,7 @@ public final class TierTranslator {
                 toTierId(proto.getTierId()), proto.getPartitionCount(), proto.getTakenOver());
     }
 
-    private static TierPointer toProto(Uploaded uploaded) {
+    public static TierPointer toProto(Uploaded uploaded) {
         return TierPointer.newBuilder()
                 .setManifest(toProto(uploaded.manifest()))
                 .setCrc32C(uploaded.crc32c())
@@ -183,6 +183,8 @@ public final class TierTranslator {
             proto.setDeletingTierId(toProto(begun.tierId()));
         } else if (change instanceof TierChange.Forgotten forgotten) {
             proto.setForgottenTierId(toProto(forgotten.tierId()));
+        } else if (change instanceof TierChange.BackupChanged changed) {
+            proto.setBackup(BackupTranslator.toProto(changed.change()));
         }
         return proto.build();
     }
@@ -209,6 +211,10 @@ public final class TierTranslator {
                             new TierChange.DeletionBegun(toTierId(proto.getDeletingTierId()));
                     case FORGOTTEN_TIER_ID ->
                             new TierChange.Forgotten(toTierId(proto.getForgottenTierId()));
+                    case BACKUP ->
+                            BackupTranslator.toModel(proto.getBackup())
+                                    .map(TierChange.BackupChanged::new)
+                                    .orElse(null);
                     case CHANGE_NOT_SET -> null;
                 });
     }

@@ -50,7 +50,11 @@ final class CompactableLog {
      */
     List<Segment> segments() {
         List<Segment> all = segments.current();
-        long endOffset = Math.min(log.stableOffset(), claims.replayStartOffset());
+        // The pin is read last, because it may be placed just before the stable offset passes it.
+        long endOffset =
+                Math.min(
+                        Math.min(log.stableOffset(), claims.replayStartOffset()),
+                        LogPin.limitOf(log));
         return all.subList(0, all.size() - 1).stream()
                 .filter(segment -> segment.endOffset() <= endOffset)
                 .toList();

@@ -243,6 +243,9 @@ public final class LogCompactor {
         }
 
         private long expiredEndOffset() {
+            if (LogPin.isPlacedOn(log)) {
+                return 0;
+            }
             return Math.min(
                     need.ages().expiredEndOffset(expiryTimeMs.getAsLong(), retention),
                     tombstoneEnd.getAsLong());

@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntFunction;
 
 /**
@@ -90,6 +91,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogShortening shortening;
     private final CompactableLog compactable;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
+    private final AtomicReference<LogPin> pin = new AtomicReference<>(); // null if there is none
     private volatile boolean suspicionReported; // and still on disk
 
     /**
@@ -995,6 +997,10 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     // For other classes of this package
+
+    AtomicReference<LogPin> pin() {
+        return pin;
+    }
 
     LogEnvironment environment() {
         return environment;

@@ -70,11 +70,7 @@ final class AccessMethods {
             }
         }
         AlterAccessRequest.Builder complete =
-                AccessTranslator.toProto(
-                                change.withUsers(
-                                        change.users().stream().map(this::withSecret).toList()))
-                        .toBuilder()
-                        .setValidateOnly(request.getValidateOnly());
+                withSecrets(change).toBuilder().setValidateOnly(request.getValidateOnly());
         AdministerRequest wish = AdministerRequest.newBuilder().setAlterAccess(complete).build();
         Duration patience = CallDeadline.remaining(AT_MOST);
         return confirmRights(CallRights.current(), patience)
@@ -90,7 +86,7 @@ final class AccessMethods {
      * Fails unless the caller is an administrator now. At a broker that lags, a former one could
      * make itself one again.
      */
-    private CompletableFuture<Void> confirmRights(CallRights caller, Duration atMost) {
+    CompletableFuture<Void> confirmRights(CallRights caller, Duration atMost) {
         if (caller.principal().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -132,6 +128,17 @@ final class AccessMethods {
                     "no client can have the principal %s, because security.certificate.mapping takes only a part of a certificate. Write User:cert:COMMON_NAME, or add 'subject' to that setting"
                             .formatted(name));
         }
+    }
+
+    /** Adds rules, quotas and users of a recovery point. The users get new secrets (B9). */
+    CompletableFuture<?> restore(AccessChange change, Duration atMost) {
+        return controller.administer(
+                AdministerRequest.newBuilder().setAlterAccess(withSecrets(change)).build(), atMost);
+    }
+
+    private AlterAccessRequest withSecrets(AccessChange change) {
+        return AccessTranslator.toProto(
+                change.withUsers(change.users().stream().map(this::withSecret).toList()));
     }
 
     private UserChange withSecret(UserChange user) {

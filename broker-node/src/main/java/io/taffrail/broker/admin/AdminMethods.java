@@ -36,6 +36,7 @@ public final class AdminMethods {
     private final BrokerChanges brokers;
     private final FeatureLevelMethod featureLevel;
     private final AccessMethods access;
+    private final RecoveryPointMethods points;
     private final WatchClusterMethod watchCluster;
     private final Executor executor;
 
@@ -52,6 +53,7 @@ public final class AdminMethods {
             DirectoryReport directories,
             StorageReports storage,
             TierAccess tiers,
+            BackupAccess backups,
             NodeFacts facts,
             ScheduledExecutorService executor) {
         TopicDescriptions descriptions = new TopicDescriptions(facts.topicDefaults());
@@ -77,6 +79,9 @@ public final class AdminMethods {
         this.sizes = new SizeSurvey(view, progress, cluster, executor);
         this.reassignments = new ReassignmentMethods(view, controller, progress, sizes);
         this.access = new AccessMethods(view, controller, facts.security());
+        this.points =
+                new RecoveryPointMethods(
+                        view, controller, tiers, backups, access, facts.topicDefaults());
         this.quorum = new QuorumMethods(controller);
         this.deletion = new RecordDeletion(view, partitions, forwarding, executor);
         this.executor = executor;
@@ -102,6 +107,9 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getCreateTopicMethod(), changes::create),
                 unary(AdminServiceGrpc.getDeleteTopicMethod(), changes::delete),
                 unary(AdminServiceGrpc.getRestoreTopicMethod(), restore::restore),
+                unary(AdminServiceGrpc.getListRecoveryPointsMethod(), points::list),
+                unary(AdminServiceGrpc.getCreateRecoveryPointMethod(), points::create),
+                unary(AdminServiceGrpc.getRestoreClusterMethod(), points::restore),
                 unary(AdminServiceGrpc.getAlterTopicConfigMethod(), changes::alterConfig),
                 unary(AdminServiceGrpc.getCreatePartitionsMethod(), changes::createPartitions),
                 unary(AdminServiceGrpc.getListTopicsMethod(), topics::list),

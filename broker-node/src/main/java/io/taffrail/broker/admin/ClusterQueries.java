@@ -2,6 +2,7 @@
 package io.taffrail.broker.admin;
 
 import com.google.protobuf.Timestamp;
+import io.taffrail.api.BackupTranslator;
 import io.taffrail.api.EndpointTranslator;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.StatusTranslator;
@@ -83,6 +84,7 @@ final class ClusterQueries {
             response.setDefaultTopic(defaultTopic(image));
         }
         view.activeControllerId().ifPresent(response::setActiveControllerId);
+        BackupTranslator.describe(image.tiers().backups()).ifPresent(response::setBackup);
         Map<Integer, Integer> outOfSync = HealthFigures.outOfSync(image);
         Map<Integer, Integer> replicas = Removal.replicas(image);
         for (BrokerEntry broker : image.brokers()) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.internal.v1.DescribeStorageResponse;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
+import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.QuorumPeer;
 import io.taffrail.api.v1.QuorumRole;
@@ -23,6 +25,7 @@ public final class ClusterVerdict {
             List<DescribeStorageResponse> reports) {
         HealthVerdict.Builder verdict = LossVerdict.of(PartitionLoss.in(image), cluster, quorum);
         reports.forEach(report -> verdict.mergeFrom(ofBroker(report)));
+        dropRepeated(verdict, HealthKind.BACKUP_OLD);
         HealthNotices.ofUpgrade(image).ifPresent(verdict::addNotices);
         AssignmentHealth.lackingReplicas(image).ifPresent(verdict::addProblems);
         AssignmentHealth.stalledMoves(image).ifPresent(verdict::addNotices);
@@ -69,5 +72,22 @@ public final class ClusterVerdict {
             verdict.addNotices(report.getJournalNotice());
         }
         return verdict.setHealthy(verdict.getProblemsCount() == 0).build();
+    }
+
+    /**
+     * Keeps the first report of a problem that all brokers see. The one with the lowest id knows
+     * its cause.
+     */
+    private static void dropRepeated(HealthVerdict.Builder verdict, HealthKind kind) {
+        int first =
+                verdict.getProblemsList().stream()
+                        .map(HealthProblem::getKind)
+                        .toList()
+                        .indexOf(kind.label());
+        for (int i = verdict.getProblemsCount() - 1; i > first; i--) {
+            if (verdict.getProblems(i).getKind().equals(kind.label())) {
+                verdict.removeProblems(i);
+            }
+        }
     }
 }

@@ -93,6 +93,7 @@ final class RestoreMethod {
                         refusal -> {
                             throw StatusTranslator.toException(refusal);
                         });
+        StoreAdmission.refuseInRehearsal(image);
         long deadlineNanos = access.clock().nanoTime() + CallDeadline.remaining(AT_MOST).toNanos();
         Optional<TopicImage> present = image.topic(request.getTopic());
         if (present.isPresent()) {

@@ -20,7 +20,6 @@ import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.replication.api.SalvageResult;
-import io.taffrail.broker.tier.TierHealth;
 import io.taffrail.logstore.LogSalvage;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.journal.JournalStatus;
@@ -53,7 +52,7 @@ public final class StorageMethod {
     private final Supplier<JournalStatus> journal;
     private final Replicas replicas;
     private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
-    private final TierHealth tiers;
+    private final Supplier<List<HealthProblem>> storeProblems;
     private final Supplier<List<HealthProblem>> queueNotices;
     private final Supplier<List<HealthProblem>> otherNotices;
     private final ObjectStore store;
@@ -64,7 +63,7 @@ public final class StorageMethod {
             Supplier<JournalStatus> journal,
             Replicas replicas,
             Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
-            TierHealth tiers,
+            Supplier<List<HealthProblem>> storeProblems,
             Supplier<List<HealthProblem>> queueNotices,
             Supplier<List<HealthProblem>> otherNotices,
             ObjectStore store,
@@ -73,7 +72,7 @@ public final class StorageMethod {
         this.journal = journal;
         this.replicas = replicas;
         this.compactionFailures = compactionFailures;
-        this.tiers = tiers;
+        this.storeProblems = storeProblems;
         this.queueNotices = queueNotices;
         this.otherNotices = otherNotices;
         this.store = store;
@@ -165,12 +164,12 @@ public final class StorageMethod {
         InvalidArgument.unlessWithin(0, request.getPartitionsCount(), MAX_PARTITIONS, "partitions");
         DescribeStorageResponse.Builder response =
                 DescribeStorageResponse.newBuilder()
-                        .addAllTierProblems(tiers.problems())
+                        .addAllTierProblems(storeProblems.get())
                         .addAllQueueNotices(queueNotices.get());
         HealthNotices.ofJournal(brokerId, journal.get().state())
                 .ifPresent(response::setJournalNotice);
         compactionProblem().ifPresent(response::setCompactionProblem);
-        response.addAllDiskNotices(otherNotices.get()).addAllDiskNotices(tiers.notices());
+        response.addAllDiskNotices(otherNotices.get());
         for (PartitionRef partition : request.getPartitionsList()) {
             response.addLogs(
                     TopicNames.optionalId(partition.getTopicId(), "partitions")

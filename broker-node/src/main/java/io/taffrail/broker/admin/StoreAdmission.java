@@ -33,10 +33,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Check before tiering is turned on: all live brokers must reach the same store, and may do
- * everything there (S13). So a wrong bucket, key or permission is named at once. Thread-safe.
+ * Check before tiering or backups are turned on: all live brokers must reach the same store, and
+ * may do everything there (S13). So a wrong bucket, key or permission is named at once.
+ * Thread-safe.
  */
-final class StoreAdmission {
+public final class StoreAdmission {
     private static final Logger LOG = LoggerFactory.getLogger(StoreAdmission.class);
     private static final Duration AT_MOST = Duration.ofSeconds(20);
 
@@ -46,7 +47,7 @@ final class StoreAdmission {
 
     private record Marker(UUID storeId, boolean isNew) {}
 
-    StoreAdmission(ClusterView view, ActiveController controller, TierAccess access) {
+    public StoreAdmission(ClusterView view, ActiveController controller, TierAccess access) {
         this.view = view;
         this.controller = controller;
         this.access = access;
@@ -57,11 +58,20 @@ final class StoreAdmission {
      *
      * @param atMost time that is left of the client's call
      */
-    CompletableFuture<Void> admit(boolean validateOnly, Duration atMost) {
+    public CompletableFuture<Void> admit(boolean validateOnly, Duration atMost) {
+        return admit(validateOnly, false, atMost);
+    }
+
+    /**
+     * @param givesUpPoints whether a store that lacks the cluster's recovery points is accepted
+     */
+    public CompletableFuture<Void> admit(
+            boolean validateOnly, boolean givesUpPoints, Duration atMost) {
         MetadataImage image = view.image();
+        refuseInRehearsal(image);
         Duration patience = Collections.min(List.of(AT_MOST, atMost.multipliedBy(3).dividedBy(4)));
         return within(
-                Lanes.call(image.tiers(), this::marker, access.threads())
+                Lanes.call(image.tiers(), tiers -> marker(tiers, givesUpPoints), access.threads())
                         .thenCompose(
                                 marker ->
                                         probeAll(
@@ -114,12 +124,19 @@ final class StoreAdmission {
      * Returns the id to look for. A new one is random, because brokers with separate directories
      * would all have a fixed one after some attempts.
      */
-    private Marker marker(Tiers tiers) throws StoreException {
+    private Marker marker(Tiers tiers, boolean givesUpPoints) throws StoreException {
         ObjectStore store = RetryingStore.withoutPauses(access.store());
         if (tiers.storeId().isPresent()
                 && (!tiers.topics().isEmpty()
                         || StoreMarker.isListed(store, tiers.storeId().get()))) {
             return new Marker(tiers.storeId().get(), false);
+        }
+        if (!givesUpPoints
+                && (!tiers.backups().points().isEmpty() || tiers.backups().keepsOrigin())) {
+            throw new StoreException(
+                    StoreException.Kind.REFUSED,
+                    store.location()
+                            + " is not the store that has the cluster's recovery points. Mount that, or correct tier.store. To give those points up and begin again here, run 'taffrail backup now --new-store'");
         }
         UUID storeId = access.ids().get();
         StoreMarker.create(store, storeId);
@@ -194,5 +211,13 @@ final class StoreAdmission {
     static StatusRuntimeException refusal(String message) {
         return StatusTranslator.toException(
                 LogFailure.of(LogError.INVALID_CONFIG, message).inField("configs"));
+    }
+
+    /** Refuses a request that would write to the store (B15). */
+    static void refuseInRehearsal(MetadataImage image) {
+        if (image.tiers().backups().isRehearsal()) {
+            throw refusal(
+                    "this cluster is a rehearsal of a restore, so it never writes to the object store");
+        }
     }
 }

@@ -393,6 +393,7 @@ final class ConfigTable {
                                     CHECKPOINT_INTERVAL,
                                     SCRUB_INTERVAL)),
                     TierKeys.SECTION,
+                    BackupKeys.SECTION,
                     new ConfigSection(
                             "Limits",
                             List.of(

@@ -55,6 +55,7 @@ final class Conflicts {
         SecurityKeys.findConflicts(values, problems);
         KafkaKeys.findConflicts(values, problems);
         TierKeys.findConflicts(values, problems);
+        BackupKeys.findConflicts(values, problems);
     }
 
     private void advertisedIsKnown() {

@@ -13,7 +13,7 @@ import java.util.Optional;
 
 /** Part of the {@link ConfigTable} about tiered storage, with its conflicts. */
 final class TierKeys {
-    private static final ConfigKey<Optional<String>> STORE =
+    static final ConfigKey<Optional<String>> STORE =
             new ConfigKey<>(
                     "tier.store",
                     ValueType.orEmpty(
@@ -21,7 +21,7 @@ final class TierKeys {
                                     "a path, or s3://bucket or s3://bucket/prefix",
                                     TierKeys::location)),
                     "",
-                    "Directory or bucket for the closed segments of [tiered topics](../install/object-store.md). All brokers must reach the same store. The keys of a bucket come from `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or from the role of the pod or machine. Empty: `tier` in `data.dir`.");
+                    "Directory or bucket for the closed segments of [tiered topics](../install/object-store.md), and for backups. All brokers must reach the same store. The keys of a bucket come from `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`, or from the role of the pod or machine. Empty: `tier` in `data.dir`.");
     private static final ConfigKey<Optional<URI>> ENDPOINT =
             new ConfigKey<>(
                     "tier.s3.endpoint",
@@ -167,6 +167,7 @@ final class TierKeys {
         return new TierConfig(
                 settings(values.get(STORE).orElse(inDataDirectory.toString()), values),
                 values.get(CACHE).orElse(memory.tierCacheBytes()),
-                values.get(SWEEP_INTERVAL));
+                values.get(SWEEP_INTERVAL),
+                BackupKeys.assemble(values));
     }
 }

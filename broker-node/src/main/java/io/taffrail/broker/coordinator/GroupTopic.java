@@ -17,6 +17,7 @@ import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Partitioner;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicSetting;
@@ -83,6 +84,12 @@ public final class GroupTopic {
      * if this broker has no metadata yet.
      */
     public <T> CompletableFuture<T> answerWithout(T answer) {
+        if (cluster.image().tiers().backups().isCreating()) { // the positions come last (B11)
+            return CompletableFuture.failedFuture(
+                    StatusTranslator.toException(
+                            LogFailure.of(
+                                    LogError.LEADER_UNKNOWN, "the cluster is being restored")));
+        }
         return NoMetadata.isIn(cluster.image()) || exists() // the metadata has just arrived
                 ? CompletableFuture.failedFuture(StatusTranslator.toException(NoMetadata.failure()))
                 : CompletableFuture.completedFuture(answer);

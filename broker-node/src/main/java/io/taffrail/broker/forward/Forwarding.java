@@ -269,7 +269,14 @@ public final class Forwarding {
     /** Calls a broker once. Completes with empty if the call fails. */
     public <Q, R> CompletableFuture<Optional<R>> askBroker(
             MethodDescriptor<Q, R> method, Q request, Duration atMost, HostPort address) {
-        CompletableFuture<Optional<R>> answer = new CompletableFuture<>();
+        return callBroker(method, request, atMost, address)
+                .handle((response, thrown) -> Optional.ofNullable(response));
+    }
+
+    /** Calls a broker once. Fails as the call does. */
+    public <Q, R> CompletableFuture<R> callBroker(
+            MethodDescriptor<Q, R> method, Q request, Duration atMost, HostPort address) {
+        CompletableFuture<R> answer = new CompletableFuture<>();
         GrpcFutures.whenDone(
                 ClientCalls.futureUnaryCall(
                         new OwnCalls(
@@ -277,8 +284,8 @@ public final class Forwarding {
                                                 peers.channel(address, PeerChannels.Use.CONTROL)))
                                 .newCall(method, within(atMost)),
                         request),
-                response -> answer.complete(Optional.of(response)),
-                failure -> answer.complete(Optional.empty()),
+                answer::complete,
+                answer::completeExceptionally,
                 executor);
         return answer;
     }

@@ -58,6 +58,22 @@ public record MemoryPlan(long heapBytes, long directBytes) {
     }
 
     /**
+     * Returns the heap for records on their way into a backup, and for those of a restore. One
+     * object always fits.
+     */
+    public long backupBytes() {
+        return heapBytes / 8;
+    }
+
+    /**
+     * Returns the size of the largest index of a recovery point. It has about 40 bytes for each 8
+     * MiB that are not tiered.
+     */
+    public int maxBackupIndexBytes() {
+        return (int) Math.min(256 << 20, heapBytes / 64);
+    }
+
+    /**
      * Returns the heap for the newest small appends. It holds more than a second of the traffic at
      * which batches are small.
      */

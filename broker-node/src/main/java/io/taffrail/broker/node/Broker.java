@@ -251,6 +251,7 @@ public final class Broker implements AutoCloseable {
 
     /** Closes all logs, and writes the mark of a clean stop if that succeeded (P3). Never fails. */
     private CompletableFuture<Void> closeLogs() {
+        services.stopBackups();
         held.tiers().close();
         held.upkeep().close();
         held.compaction().close();
@@ -290,6 +291,7 @@ public final class Broker implements AutoCloseable {
     @Override
     public void close() {
         membership.readiness().onStopping();
+        services.stopBackups();
         held.tiers().close();
         held.upkeep().close();
         held.compaction().close();

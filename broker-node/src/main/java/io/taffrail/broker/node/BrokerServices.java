@@ -8,13 +8,16 @@ import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
+import io.taffrail.broker.admin.BackupAccess;
 import io.taffrail.broker.admin.NodeFacts;
 import io.taffrail.broker.admin.PausedCopies;
 import io.taffrail.broker.admin.ProgressMethod;
 import io.taffrail.broker.admin.ProgressReports;
 import io.taffrail.broker.admin.StorageMethod;
+import io.taffrail.broker.admin.StoreAdmission;
 import io.taffrail.broker.admin.TierAccess;
 import io.taffrail.broker.admin.WatchTopicsMethod;
+import io.taffrail.broker.backup.BrokerBackups;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.TracesConfig;
 import io.taffrail.broker.connection.MethodDefinitions;
@@ -40,6 +43,7 @@ import io.taffrail.broker.stream.ServingPath;
 import io.taffrail.broker.trace.OtlpTraces;
 import io.taffrail.broker.trace.RequestTraces;
 import io.taffrail.broker.transaction.TransactionService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -63,6 +67,7 @@ final class BrokerServices implements AutoCloseable {
     private final QueueService queues;
     private final GroupService groups;
     private final StorageMethod storage;
+    private final BrokerBackups backups;
     private final List<Supplier<List<HealthProblem>>> noticeSources = new CopyOnWriteArrayList<>();
     private final List<ServerServiceDefinition> definitions;
 
@@ -104,17 +109,21 @@ final class BrokerServices implements AutoCloseable {
         definitions.add(
                 MethodDefinitions.service(LogServiceGrpc.getServiceDescriptor(), logMethods()));
         noticeSources.add(() -> diskNotices(disk));
+        noticeSources.add(held.tiers().health()::notices);
         storage =
                 new StorageMethod(
                         setting.brokerId(),
                         held.journal()::status,
                         held.replicas(),
                         held.compaction()::failures,
-                        held.tiers().health(),
+                        this::storeProblems,
                         queues.reports()::notices,
                         () -> noticeSources.stream().flatMap(each -> each.get().stream()).toList(),
                         held.store(),
                         setting.threads().downloaders());
+        backups = backups();
+        noticeSources.add(backups.health()::notices);
+        definitions.add(backups.service());
         AdminMethods admin = admin(progress, disk);
         definitions.add(admin.service());
         definitions.add(admin.sizeService());
@@ -286,15 +295,52 @@ final class BrokerServices implements AutoCloseable {
                 new ProgressReports(setting.brokerId(), links.cluster(), progress, links.peers()),
                 () -> List.of(disk.latest().afterGrowthTo(held.replicas().counts().logBytes())),
                 storage.reports(links.forwarding()),
-                new TierAccess(
-                        held.store(),
-                        setting.threads().downloaders(),
-                        setting.threads().timer(),
-                        setting.clock(),
-                        setting.environment().machine()::newId,
-                        storage.probes(links.forwarding())),
+                tierAccess(),
+                new BackupAccess(
+                        setting.config().limits().memory(),
+                        held.backups().settings().interval().isPresent(),
+                        backups::takePoint),
                 facts(),
                 setting.threads().timer());
+    }
+
+    private TierAccess tierAccess() {
+        return new TierAccess(
+                held.store(),
+                setting.threads().downloaders(),
+                setting.threads().timer(),
+                setting.clock(),
+                setting.environment().machine()::newId,
+                storage.probes(links.forwarding()));
+    }
+
+    private BrokerBackups backups() {
+        StoreAdmission admission = new StoreAdmission(links.cluster(), controller, tierAccess());
+        BrokerBackups created =
+                new BrokerBackups(
+                        held.backups(),
+                        held.replicas(),
+                        held.hold(),
+                        held.filler(),
+                        links.forwarding(),
+                        givesUpPoints ->
+                                admission.admit(false, givesUpPoints, Duration.ofSeconds(30)));
+        created.start();
+        metrics.watch(created.health());
+        return created;
+    }
+
+    private List<HealthProblem> storeProblems() {
+        return Stream.concat(
+                        held.tiers().health().problems().stream(),
+                        backups.health().problems().stream())
+                .toList();
+    }
+
+    /** Ends the work on backups and restores. */
+    void stopBackups() {
+        backups.close();
+        held.filler().close();
     }
 
     private ReplicaFeeds feeds() {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.taffrail.broker.backup.BackupEnvironment;
+import io.taffrail.broker.backup.LogFiller;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.config.StorageConfig;
 import io.taffrail.broker.lifecycle.FaultReporter;
@@ -13,7 +15,9 @@ import io.taffrail.broker.replication.ReplicaUpkeep;
 import io.taffrail.broker.replication.Replicas;
 import io.taffrail.broker.replication.ScrubRound;
 import io.taffrail.broker.replication.Scrubber;
+import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.api.FlushObserver;
+import io.taffrail.broker.replication.api.ReplicaBackups;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.stream.CatchUpThrottle;
 import io.taffrail.broker.replication.stream.FetcherEnvironment;
@@ -55,6 +59,8 @@ import java.util.function.LongSupplier;
  * @param retentionClock clock for everything that expires after days
  * @param store object store, as it is configured
  * @param tiers copies the segments of tiered topics there, and reads them back
+ * @param hold stops the commits of all leaders for a recovery point
+ * @param filler fetches the records of restored partitions
  */
 record HeldReplicas(
         DiskReserve reserve,
@@ -70,7 +76,10 @@ record HeldReplicas(
         Scrubber scrubber,
         RetentionClock retentionClock,
         ObjectStore store,
-        BrokerTiers tiers) {
+        BrokerTiers tiers,
+        BackupEnvironment backups,
+        CommitHold hold,
+        LogFiller filler) {
     /** The journal takes at most one of so many parts of the disk. */
     private static final int DISK_PARTS = 16;
 
@@ -115,7 +124,17 @@ record HeldReplicas(
         ReplicaFetchers fetchers = fetchers(setting, links, brokerEpoch, throttle);
         RetentionClock retentionClock = new RetentionClock(setting.clock());
         ObjectStore store = store(setting);
-        BrokerTiers tiers = new BrokerTiers(tierEnvironment(setting, links, retentionClock), store);
+        TierEnvironment node = tierEnvironment(setting, links, retentionClock);
+        BrokerTiers tiers = new BrokerTiers(node, store);
+        BackupEnvironment backups =
+                new BackupEnvironment(
+                        node,
+                        tiers,
+                        config.tier().backups(),
+                        setting.environment().backups(),
+                        config.limits().memory().backupBytes());
+        CommitHold hold = new CommitHold();
+        LogFiller filler = new LogFiller(backups);
         Replicas replicas =
                 new Replicas(
                         new ReplicaEnvironment(
@@ -133,7 +152,8 @@ record HeldReplicas(
                                 fetchers,
                                 flushes,
                                 config.limits().memory(),
-                                tiers::open),
+                                tiers::open,
+                                new ReplicaBackups(hold, filler)),
                         new ReplicaLogs(
                                 setting.environment().files(),
                                 setting.clock(),
@@ -174,7 +194,10 @@ record HeldReplicas(
                         setting.threads().blocking()),
                 retentionClock,
                 store,
-                tiers);
+                tiers,
+                backups,
+                hold,
+                filler);
     }
 
     /**
@@ -199,6 +222,7 @@ record HeldReplicas(
                 config.storage().retentionInterval(),
                 config.tier().sweepInterval(),
                 config.tier().cacheBytes(),
+                config.limits().memory().maxBackupIndexBytes(),
                 threads.uploaders(),
                 threads.downloaders(),
                 threads.blocking(),

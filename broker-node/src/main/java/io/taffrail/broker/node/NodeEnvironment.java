@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.taffrail.broker.backup.BackupPlan;
 import io.taffrail.broker.group.CoordinatorRules;
 import io.taffrail.broker.metadata.ImageRule;
 import io.taffrail.broker.partition.ReplicaRules;
@@ -25,6 +26,7 @@ import java.util.function.Function;
  * @param servingPath way in which entries of the log reach the network
  * @param rules rules that leaders and followers apply
  * @param tiers decisions about tiered partitions
+ * @param backups decisions about recovery points
  * @param images decides which metadata images a broker accepts
  * @param groups rules that coordinators of consumer groups apply
  * @param stores opens the object store
@@ -37,6 +39,7 @@ public record NodeEnvironment(
         ServingPath servingPath,
         ReplicaRules rules,
         TierPlan tiers,
+        BackupPlan backups,
         ImageRule images,
         CoordinatorRules groups,
         Function<StoreSettings, ObjectStore> stores) {
@@ -56,6 +59,7 @@ public record NodeEnvironment(
                 ServingPath.INJECTED,
                 ReplicaRules.PROTOCOL,
                 new TierPlan(),
+                new BackupPlan(),
                 ImageRule.PROTOCOL,
                 CoordinatorRules.PROTOCOL,
                 settings -> settings.open(files));
@@ -63,6 +67,16 @@ public record NodeEnvironment(
 
     NodeEnvironment withConnections(ChannelFactory other) {
         return new NodeEnvironment(
-                files, machine, clock, other, servingPath, rules, tiers, images, groups, stores);
+                files,
+                machine,
+                clock,
+                other,
+                servingPath,
+                rules,
+                tiers,
+                backups,
+                images,
+                groups,
+                stores);
     }
 }

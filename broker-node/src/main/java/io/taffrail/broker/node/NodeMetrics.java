@@ -11,6 +11,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import io.taffrail.broker.admin.DirectoryReport;
+import io.taffrail.broker.backup.BackupHealth;
 import io.taffrail.broker.fetch.FetchObserver;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.lifecycle.RecentDamage;
@@ -198,6 +199,16 @@ public final class NodeMetrics
 
     void watch(ProducerLimit producers) {
         ProducerMetrics.register(registry, producers);
+    }
+
+    void watch(BackupHealth backups) {
+        Gauge.builder(
+                        "taffrail.backup.age",
+                        () -> backups.age().orElse(Duration.ZERO).toMillis() / 1_000.0)
+                .description(
+                        "Time since the instant of the newest recovery point, or since backups were turned on; 0 without backups")
+                .baseUnit("seconds")
+                .register(registry);
     }
 
     void watch(BrokerTiers tiers) {

@@ -226,7 +226,15 @@ public final class PartitionFinder implements Partitions {
                                         replica.flatMap(LocalReplica::tier)
                                                 .flatMap(PartitionTier::leadership)
                                                 .flatMap(TierLeadership::obstacle))
-                        .orElse("its log is being opened");
+                        .orElse(
+                                cluster.image()
+                                                .tiers()
+                                                .backups()
+                                                .unfilledOf(
+                                                        partition.topicId(), partition.partition())
+                                                .isPresent()
+                                        ? "its records are being restored"
+                                        : "its log is being opened");
         return leaderless(named(query) + " cannot be served: " + why, partition);
     }
 

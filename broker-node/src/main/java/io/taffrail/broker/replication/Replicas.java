@@ -21,8 +21,10 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TopicTier;
+import io.taffrail.model.tier.Unfilled;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -58,6 +60,7 @@ public final class Replicas {
     private final LeaderSalvage salvage;
     private final FlushProof flushProof;
     private final ReplicaTiering tiering;
+    private final ReplicaFills fills;
     private final ReplicaMap replicas = new ReplicaMap();
     private final UpkeepQueues queues = new UpkeepQueues();
     private final ReplicaCounts counts;
@@ -89,6 +92,7 @@ public final class Replicas {
         this.salvage = new LeaderSalvage(environment.brokerId(), logs);
         this.flushProof = new FlushProof(environment);
         this.tiering = new ReplicaTiering(environment, logs);
+        this.fills = new ReplicaFills(environment.backups().filler(), due::add);
         this.counts = new ReplicaCounts(environment.brokerId(), replicas, queues.sizes);
     }
 
@@ -102,7 +106,7 @@ public final class Replicas {
     }
 
     /** Returns this broker's leadership of a partition, if it has one. */
-    Optional<LeaderReplica> leader(TopicId topicId, int partition) {
+    public Optional<LeaderReplica> leader(TopicId topicId, int partition) {
         return replica(topicId, partition).flatMap(LocalReplica::leader);
     }
 
@@ -198,6 +202,9 @@ public final class Replicas {
                 } else if (changed.change() instanceof TierChange.StateChanged state) {
                     replica(state.topicId(), state.partition())
                             .ifPresent(replica -> tiering.follow(replica, image));
+                } else if (changed.change() instanceof TierChange.BackupChanged backup
+                        && backup.change() instanceof BackupChange.Filling filling) {
+                    replica(filling.topicId(), filling.partition()).ifPresent(due::add);
                 }
             }
         }
@@ -428,6 +435,9 @@ public final class Replicas {
             steps.run(nameOf(replica), marking.get());
             return;
         }
+        if (awaitsRestore(replica, log.get(), image)) {
+            return;
+        }
         if (leadsUnfinishedCopy(replica, log.get())) {
             resign(replica, roles.movedTo(replica.partition(), replica.entry()));
             steps.run(nameOf(replica), () -> salvage.endCopy(log.get()));
@@ -448,6 +458,26 @@ public final class Replicas {
         } else {
             steps.include(nameOf(replica), replica.whenQuiet());
         }
+    }
+
+    /**
+     * Returns whether a replica lacks records of a recovery point. If so, lets it fetch them (B13).
+     */
+    private boolean awaitsRestore(LocalReplica replica, PartitionLog log, MetadataImage image) {
+        if (!fills.isRunning(replica, log, image)) {
+            Optional<Unfilled> lack =
+                    ReplicaFills.lackOf(log, image).filter(any -> replica.unavailable().isEmpty());
+            if (lack.isEmpty()) {
+                return false;
+            }
+            resign(replica, roles.movedTo(replica.partition(), replica.entry()));
+            if (!isIdle(replica)) {
+                return true; // its last role still changes the log
+            }
+            fills.start(replica, log, lack.get());
+        }
+        unsettled.remove(replica); // so that this broker is ready meanwhile
+        return true;
     }
 
     private boolean leadsUnfinishedCopy(LocalReplica replica, PartitionLog log) {
@@ -537,6 +567,7 @@ public final class Replicas {
         replica.upkeep().leave();
         counts.forget(replica);
         tiering.forget(replica);
+        fills.forget(replica);
         due.remove(replica);
         unopened.remove(replica);
         unsettled.remove(replica);

@@ -16,6 +16,7 @@ import io.grpc.ServiceDescriptor;
 import io.grpc.channelz.v1.ChannelzGrpc;
 import io.grpc.health.v1.HealthGrpc;
 import io.taffrail.api.UserTranslator;
+import io.taffrail.api.internal.v1.BackupServiceGrpc;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.api.internal.v1.CoordinatorServiceGrpc;
 import io.taffrail.api.internal.v1.EpochServiceGrpc;
@@ -264,10 +265,13 @@ final class MethodTable {
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         AdminServiceGrpc.getListReassignmentsMethod(),
                         AdminServiceGrpc.getDescribeAccessMethod(),
+                        AdminServiceGrpc.getListRecoveryPointsMethod(),
                         AdminServiceGrpc.getCheckAccessMethod())
                 .forEach(method -> query(method, q -> List.of(Permission.onCluster(DESCRIBE))));
         Stream.of(
                         AdminServiceGrpc.getRestoreTopicMethod(),
+                        AdminServiceGrpc.getCreateRecoveryPointMethod(),
+                        AdminServiceGrpc.getRestoreClusterMethod(),
                         AdminServiceGrpc.getReassignPartitionsMethod(),
                         AdminServiceGrpc.getElectLeadersMethod(),
                         AdminServiceGrpc.getAcceptLossMethod(),
@@ -297,6 +301,7 @@ final class MethodTable {
         MethodAccess nodesOnly =
                 new MethodAccess((q, image) -> List.of(), true, Optional.empty(), Optional.empty());
         methodsOf(
+                        BackupServiceGrpc.getServiceDescriptor(),
                         ControllerServiceGrpc.getServiceDescriptor(),
                         CoordinatorServiceGrpc.getServiceDescriptor(),
                         EpochServiceGrpc.getServiceDescriptor(),

@@ -1,11 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.tier;
 
+import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.TierState;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.read.TierCache;
 import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,12 +40,15 @@ public final class BrokerTiers implements AutoCloseable {
     private final CommitSender commits;
     private final RetiredTiers retired;
     private final TierHealth health;
+    private final BackupStore backupStore;
+    private final KeptManifests kept;
     private final AtomicLong counter = new AtomicLong();
     private final Set<TierLeadership> leaders = new LinkedHashSet<>(); // guarded by this
     private List<TierLeadership> listed = List.of(); // guarded by this; null after a change
     private ScheduledFuture<?> ticks; // guarded by this; null while the store is not used
     private boolean closed; // guarded by this
     private volatile Set<Integer> fullBrokers = Set.of();
+    private volatile Backups backups = Backups.EMPTY;
 
     // Used by the timer's thread only
     private long lookNanos;
@@ -50,6 +59,8 @@ public final class BrokerTiers implements AutoCloseable {
     public BrokerTiers(TierEnvironment environment, ObjectStore store) {
         this.environment = environment;
         this.store = new ClusterStore(store);
+        this.backupStore = new BackupStore(this.store, environment.maxIndexBytes());
+        this.kept = new KeptManifests(backupStore);
         this.cache =
                 new TierCache(
                         environment.cacheBytes(),
@@ -66,7 +77,8 @@ public final class BrokerTiers implements AutoCloseable {
 
     /** Takes new metadata, before the replicas do. */
     public synchronized void follow(MetadataImage image) {
-        store.expect(image.tiers().storeId());
+        backups = image.tiers().backups();
+        store.expect(image.tiers().storeId(), backups.isRehearsal());
         if (image.tiers().useStore() && ticks == null && !closed) {
             ticks =
                     environment
@@ -188,6 +200,30 @@ public final class BrokerTiers implements AutoCloseable {
 
     ClusterStore store() {
         return store;
+    }
+
+    /** Returns the backups in the cluster's store. */
+    public BackupStore backupStore() {
+        return backupStore;
+    }
+
+    /** Returns the backups in metadata that is at least as new as that of any replica. */
+    Backups backups() {
+        return backups;
+    }
+
+    KeptManifests keptManifests() {
+        return kept;
+    }
+
+    /** Returns the point at which a log continues the uploaded records. Blocks. */
+    public RestartPoint restartPoint(TopicPartition partition, TierState state)
+            throws StoreException {
+        return LeaderEntry.atUploadedEnd(
+                partition,
+                new PartitionObjects(store, partition.partition()),
+                environment.plan(),
+                state);
     }
 
     TierCache cache() {

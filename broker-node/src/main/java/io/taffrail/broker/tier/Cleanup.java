@@ -3,6 +3,7 @@ package io.taffrail.broker.tier;
 
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.model.Clock;
+import io.taffrail.model.tier.Backups;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
@@ -33,6 +34,16 @@ final class Cleanup {
      * would take them for a backup if their records had expired by then.
      */
     private static final Duration LATE_PUTS_WITHIN = Duration.ofMinutes(10);
+
+    /**
+     * Time between two sweeps while recovery points keep objects that are otherwise obsolete (B8).
+     */
+    private static final Duration KEPT_SWEEP_EVERY = Duration.ofHours(1);
+
+    /**
+     * @param oldest manifest before which the sweep has deleted, if there is one
+     */
+    private record Swept(Sweep.Result result, Optional<TierManifest> oldest) {}
 
     private final PartitionTier tier;
     private final StoreWork work;
@@ -70,6 +81,10 @@ final class Cleanup {
         sweepNanos = clock.nanoTime() + Math.min(delay.toNanos(), interval.toNanos());
     }
 
+    private void sweepWithin(Duration delay) {
+        sweepNanos = Math.min(sweepNanos - clock.nanoTime(), delay.toNanos()) + clock.nanoTime();
+    }
+
     /** Called when objects may be in the store that no manifest will name. */
     void sweepAfterCommit() {
         sweepsAfterCommit = true;
@@ -104,13 +119,19 @@ final class Cleanup {
         if (!trouble.mayTry()) {
             return; // the sweep that follows each failure finds the obsolete objects too
         }
+        Backups backups = tier.broker().backups();
+        if (KeptManifests.exist(backups) && !obsolete.isEmpty()) {
+            obsolete = List.of();
+            hasBacklog = true;
+            sweepWithin(KEPT_SWEEP_EVERY);
+        }
         if (clock.nanoTime() - sweepNanos >= 0) {
             obsolete = List.of();
             hasBacklog = true;
             lookedNanos = clock.nanoTime();
             sweepIn(SWEEP_AGAIN);
             work.upload(
-                    () -> Sweep.partition(tier.objects(), facts.tier(), committed, cleared),
+                    () -> sweep(facts.tier(), committed, backups),
                     swept -> onSwept(swept, committed),
                     trouble);
         } else if (!obsolete.isEmpty()) {
@@ -144,6 +165,19 @@ final class Cleanup {
         }
     }
 
+    /** Blocks. */
+    private Swept sweep(TopicTier place, TierManifest committed, Backups backups)
+            throws StoreException {
+        Optional<TierManifest> oldest =
+                KeptManifests.exist(backups)
+                        ? tier.broker()
+                                .keptManifests()
+                                .oldest(backups, place.tierId(), tier.objects())
+                        : Optional.of(committed);
+        return new Swept(
+                Sweep.partition(tier.objects(), place, committed, oldest, cleared), oldest);
+    }
+
     private void onLooked(boolean hasOldest) {
         lookedNanos = clock.nanoTime();
         if (!hasOldest) {
@@ -151,16 +185,20 @@ final class Cleanup {
         }
     }
 
-    private void onSwept(Sweep.Result swept, TierManifest committed) {
-        missing = swept.missing();
-        returned = swept.returned();
+    private void onSwept(Swept swept, TierManifest committed) {
+        missing = swept.result.missing();
+        returned = swept.result.returned();
         hasSwept = true;
-        onDeleted(committed, returned.isPresent());
+        swept.oldest.ifPresent(oldest -> onDeleted(oldest, returned.isPresent()));
         if (missing.isEmpty() && returned.isEmpty()) {
             sweepIn(sweepsTwice ? LATE_PUTS_WITHIN : interval);
             sweepsTwice = false;
         } else {
             sweepIn(SWEEP_AGAIN);
+        }
+        if (!swept.oldest.equals(Optional.of(committed))) {
+            hasBacklog = true;
+            sweepWithin(KEPT_SWEEP_EVERY);
         }
     }
 
@@ -177,9 +215,7 @@ final class Cleanup {
         boolean hadBacklog = hasBacklog;
         hasBacklog = true;
         long plannedNanos = sweepNanos;
-        sweepNanos =
-                Math.min(sweepNanos - clock.nanoTime(), SWEEP_AGAIN.toNanos())
-                        + clock.nanoTime(); // in case of a failure
+        sweepWithin(SWEEP_AGAIN); // in case of a failure
         work.upload(
                 () -> {
                     for (ObjectKey key : keys) {

@@ -22,6 +22,7 @@ final class ClusterStore implements ObjectStore {
     private final LongAdder failures = new LongAdder();
     private volatile Optional<UUID> expected = Optional.empty();
     private volatile Optional<UUID> found = Optional.empty();
+    private volatile boolean isReadOnly;
 
     private interface Request<T> {
         T run() throws StoreException;
@@ -31,7 +32,8 @@ final class ClusterStore implements ObjectStore {
         this.store = store;
     }
 
-    void expect(Optional<UUID> storeId) {
+    void expect(Optional<UUID> storeId, boolean isRehearsal) {
+        isReadOnly = isRehearsal;
         expected = storeId;
     }
 
@@ -71,6 +73,7 @@ final class ClusterStore implements ObjectStore {
 
     @Override
     public void put(String key, Content content) throws StoreException {
+        requireWritable();
         request(
                 () -> {
                     store.put(key, content);
@@ -87,6 +90,13 @@ final class ClusterStore implements ObjectStore {
     @Override
     public ByteBuffer getWhole(String key, int maxBytes) throws StoreException {
         return counted(request(() -> store.getWhole(key, maxBytes)));
+    }
+
+    private void requireWritable() throws StoreException {
+        if (isReadOnly) {
+            throw new StoreException(
+                    StoreException.Kind.REFUSED, "a rehearsal never writes to the store"); // B15
+        }
     }
 
     private ByteBuffer counted(ByteBuffer bytes) {
@@ -110,6 +120,7 @@ final class ClusterStore implements ObjectStore {
 
     @Override
     public void delete(String key) throws StoreException {
+        requireWritable();
         request(
                 () -> {
                     store.delete(key);

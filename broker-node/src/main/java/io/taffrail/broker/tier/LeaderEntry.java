@@ -8,10 +8,12 @@ import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.OffsetAndEpoch;
+import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.model.tier.Uploaded;
+import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.ManifestUpdate;
@@ -134,17 +136,26 @@ final class LeaderEntry {
             return Optional.empty();
         }
         requireCopyInStore(state);
+        return Optional.of(atUploadedEnd(log.partition(), tier.objects(), plan, state));
+    }
+
+    /**
+     * Returns the point at which a log continues the store, with its producers if possible. Blocks.
+     */
+    static RestartPoint atUploadedEnd(
+            TopicPartition partition, PartitionObjects objects, TierPlan plan, TierState state)
+            throws StoreException {
         try {
-            return Optional.of(withProducers(state));
+            return withProducers(objects, plan, state);
         } catch (StoreException e) {
             if (!e.isOfObject()) {
                 throw e;
             }
             LOG.error(
                     "{}: continuing without the state of its producers, so a retried batch may be stored twice: {}",
-                    log.partition(),
+                    partition,
                     e.getMessage());
-            return Optional.of(LogExport.withoutProducers(state.uploadedEndOffset()));
+            return LogExport.withoutProducers(state.uploadedEndOffset());
         }
     }
 
@@ -177,24 +188,23 @@ final class LeaderEntry {
         }
     }
 
-    private RestartPoint withProducers(TierState state) throws StoreException {
+    private static RestartPoint withProducers(
+            PartitionObjects objects, TierPlan plan, TierState state) throws StoreException {
         long offset = state.uploadedEndOffset();
         if (!state.hasRemoteRecords()) {
             return LogExport.withoutProducers(offset);
         }
-        TierManifest manifest = tier.objects().manifest(state.uploaded().orElseThrow());
+        TierManifest manifest = objects.manifest(state.uploaded().orElseThrow());
         if (!plan.knowsProducersAt(manifest, offset)) {
             return LogExport.withoutProducers(offset);
         }
         TierNode last = manifest.getNodes(manifest.getNodesCount() - 1);
         if (last.getPage()) {
-            List<TierNode> inside = tier.objects().page(last);
+            List<TierNode> inside = objects.page(last);
             last = inside.get(inside.size() - 1);
         }
         return new RestartPoint(
-                offset,
-                tier.objects().section(last, tier.objects().footer(last).getProducers()),
-                0);
+                offset, objects.section(last, objects.footer(last).getProducers()), 0);
     }
 
     private void onCompared(Optional<RestartPoint> point) {

@@ -86,7 +86,7 @@ final class RetiredTiers {
                                 !Objects.equals(
                                         image.tiers().retired().get(each.getKey()),
                                         each.getValue().retiredMs));
-        if (!isInCharge(image)) {
+        if (!isInCharge(image) || image.tiers().backups().isRehearsal()) {
             health.onKept(List.of());
             trouble.succeeded(); // another broker tries it now
             return;
@@ -106,6 +106,7 @@ final class RetiredTiers {
             return;
         }
         image.tiers().retired().entrySet().stream()
+                .filter(each -> !image.tiers().backups().mayNeedTierRetiredAt(each.getValue()))
                 .filter(each -> !awaitsNote(each.getKey(), image, nowMs))
                 .filter(each -> isDue(each.getKey(), each.getValue(), nowMs))
                 .findFirst()

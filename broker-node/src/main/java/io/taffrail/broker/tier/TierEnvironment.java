@@ -18,6 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param retentionInterval time between two looks at the age of a partition's records
  * @param sweepInterval time between two listings of a partition's objects (S6)
+ * @param maxIndexBytes size of the largest index of a recovery point
  * @param uploaders threads for uploads and deletions in the store
  * @param downloaders threads for requests to the store that a client waits for
  * @param blocking threads that may wait for the disk
@@ -32,6 +33,7 @@ public record TierEnvironment(
         Duration retentionInterval,
         Duration sweepInterval,
         long cacheBytes,
+        int maxIndexBytes,
         Executor uploaders,
         Executor downloaders,
         Executor blocking,
@@ -40,7 +42,8 @@ public record TierEnvironment(
         RetentionClock retentionClock) {
 
     /** Runs a request on {@code threads}, and then one of the callbacks on the timer's thread. */
-    <T> void run(Executor threads, Work<T> work, Consumer<T> done, Consumer<IOException> failed) {
+    public <T> void run(
+            Executor threads, Work<T> work, Consumer<T> done, Consumer<IOException> failed) {
         threads.execute(
                 () -> {
                     Runnable callback;
@@ -61,7 +64,7 @@ public record TierEnvironment(
     }
 
     /** Work that waits for the store or the disk. */
-    interface Work<T> {
+    public interface Work<T> {
         T run() throws IOException;
     }
 }

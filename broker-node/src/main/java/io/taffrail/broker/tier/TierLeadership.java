@@ -4,6 +4,7 @@ package io.taffrail.broker.tier;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.logstore.LogExport;
 import io.taffrail.logstore.LogExport.SegmentFacts;
+import io.taffrail.logstore.LogPin;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RetentionRule;
 import io.taffrail.logstore.transaction.Visibility;
@@ -149,6 +150,7 @@ public final class TierLeadership {
         wantStarts(facts, segments, manifest, visible);
         boolean settled = wanted.sendUnlessIn(facts);
         if (manifest.isPresent()
+                && !isRehearsal()
                 && !wanted.hasManifest()
                 && !work.isBusy()
                 && log.logStartOffset() <= facts.state().uploadedEndOffset()) {
@@ -159,7 +161,11 @@ public final class TierLeadership {
                     visible.flatMap(stable -> plan(facts.state(), segments, stable))
                             .map(plan -> new SegmentUpload(log, plan, isUrgent(facts, segments))));
         }
-        return settled && manifest.isPresent() && !uploads.hasFailed();
+        return settled && !LogPin.isPlacedOn(log) && manifest.isPresent() && !uploads.hasFailed();
+    }
+
+    private boolean isRehearsal() {
+        return tier.broker().backups().isRehearsal();
     }
 
     // The starts
@@ -171,7 +177,8 @@ public final class TierLeadership {
             leader.onLogStartMoved();
         }
         long start = Math.min(state.localStartOffset(), log.highWatermark());
-        if (deletesLocally || start <= log.logStartOffset()) {
+        // A backup in progress reads from the uploaded end that it began with.
+        if (deletesLocally || start <= log.logStartOffset() || LogPin.isPlacedOn(log)) {
             return;
         }
         deletesLocally = true;
@@ -275,8 +282,10 @@ public final class TierLeadership {
     }
 
     private Duration lagOf(List<SegmentFacts> segments, TierState state) {
-        return TierPlan.uploadLag(
-                segments, state, log.config().segmentAge(), environment.clock().wallMs());
+        return isRehearsal()
+                ? Duration.ZERO
+                : TierPlan.uploadLag(
+                        segments, state, log.config().segmentAge(), environment.clock().wallMs());
     }
 
     /** Warns once for each topic and value, because the setting may come from any client. */
@@ -296,8 +305,12 @@ public final class TierLeadership {
 
     /** Returns the age of the oldest record that is not uploaded. */
     Duration pendingAge() {
-        return TierPlan.pendingAge(
-                new LogExport(log).segments(), tier.facts().state(), environment.clock().wallMs());
+        return isRehearsal()
+                ? Duration.ZERO
+                : TierPlan.pendingAge(
+                        new LogExport(log).segments(),
+                        tier.facts().state(),
+                        environment.clock().wallMs());
     }
 
     /** Returns how far the uploads are. */

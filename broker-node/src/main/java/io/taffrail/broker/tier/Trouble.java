@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.util.Optional;
 
 /** Series of failures of one kind of work, which ends with its next success. Thread-safe. */
-final class Trouble {
+public final class Trouble {
     private static final Backoff BACKOFF =
             new Backoff(Duration.ofMillis(250), Duration.ofSeconds(8));
 
@@ -20,12 +20,12 @@ final class Trouble {
     private long firstNanos;
     private long lastNanos;
 
-    Trouble(Clock clock) {
+    public Trouble(Clock clock) {
         this.clock = clock;
     }
 
     /** Notes a failure. Returns whether it has made the series {@link #lasting}. */
-    synchronized boolean failed(String why) {
+    public synchronized boolean failed(String why) {
         boolean wasLasting = lasting().isPresent();
         lastNanos = clock.nanoTime();
         firstNanos = failures == 0 ? lastNanos : firstNanos;
@@ -35,7 +35,7 @@ final class Trouble {
     }
 
     /** Ends the series. Returns whether it was {@link #lasting}. */
-    synchronized boolean succeeded() {
+    public synchronized boolean succeeded() {
         boolean wasLasting = lasting().isPresent();
         failures = 0;
         message = null;
@@ -55,17 +55,17 @@ final class Trouble {
     }
 
     /** Returns whether the pause after the last failure is over. It doubles with each one. */
-    synchronized boolean mayTry() {
+    public synchronized boolean mayTry() {
         return failures == 0 || clock.nanoTime() - lastNanos >= BACKOFF.after(failures).toNanos();
     }
 
     /** Returns the last failure of the series, or empty if there is none. */
-    synchronized Optional<String> last() {
+    public synchronized Optional<String> last() {
         return Optional.ofNullable(message);
     }
 
     /** Returns the last failure, if the series is long enough for an operator. */
-    synchronized Optional<String> lasting() {
+    public synchronized Optional<String> lasting() {
         return last().filter(any -> lastNanos - firstNanos >= REPORTED_NANOS);
     }
 }

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.api.transport.TrustedProxies;
+import io.taffrail.broker.backup.BackupSettings;
 import io.taffrail.broker.fetch.FetchLimits;
 import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.memory.MemoryPlan;
@@ -117,6 +118,8 @@ final class NodeConfigTest {
                     "tier.s3.storage.class=STANDARD_IA",
                     "tier.cache.bytes=5000000",
                     "tier.sweep.interval.ms=61000",
+                    "backup.interval.ms=5m",
+                    "backup.retention.ms=2h",
                     "api.max.connections=12",
                     "api.max.streams.per.connection=13",
                     "api.max.request.bytes=2097152",
@@ -195,7 +198,8 @@ final class NodeConfigTest {
                                 new TierConfig(
                                         StoreSettings.directory(Path.of("./data/tier")),
                                         HEAP_BYTES / 16,
-                                        Duration.ofDays(1)),
+                                        Duration.ofDays(1),
+                                        new BackupSettings(Optional.empty(), Duration.ofDays(1))),
                                 new ReplicationConfig(
                                         Duration.ofSeconds(5),
                                         100L << 20,
@@ -293,7 +297,10 @@ final class NodeConfigTest {
                                                         Optional.of("alias/logs"),
                                                         Optional.of("STANDARD_IA"))),
                                         5_000_000,
-                                        Duration.ofMillis(61_000)),
+                                        Duration.ofMillis(61_000),
+                                        new BackupSettings(
+                                                Optional.of(Duration.ofMinutes(5)),
+                                                Duration.ofHours(2))),
                                 new ReplicationConfig(
                                         Duration.ofMillis(2500), 99, new ReplicaLimits(71, 72)),
                                 new LimitsConfig(
@@ -345,6 +352,18 @@ final class NodeConfigTest {
     })
     void refusesOptionsOfABucketThatCannotWork(String lines, String reason) {
         assertThat(problems(lines.split(" ", -1))).singleElement().asString().contains(reason);
+    }
+
+    @Test
+    void refusesBackupsWithoutAStoreOrWithTooManyPoints() {
+        assertThat(problems("backup.interval.ms=5m"))
+                .singleElement()
+                .asString()
+                .contains("tier.store is not set");
+        assertThat(problems("tier.store=/mnt/store", "backup.interval.ms=1s"))
+                .singleElement()
+                .asString()
+                .contains("at most 10000 recovery points");
     }
 
     @Test

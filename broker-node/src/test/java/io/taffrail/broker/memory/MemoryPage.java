@@ -107,6 +107,14 @@ record MemoryPage(MemoryPlan plan) {
                         plan.tierCacheBytes(),
                         "records are downloaded again, and readers wait, above `tier.cache.bytes`")
                 + limit(
+                        "with backups: records on their way to the store, or back",
+                        plan.backupBytes(),
+                        "copies and restores wait")
+                + limit(
+                        "with backups: index of a recovery point, at most 256 MiB",
+                        plan.maxBackupIndexBytes(),
+                        "no point is taken or restored")
+                + limit(
                         "with `kafka.listen`: Kafka's clients",
                         plan.kafkaBytes(),
                         "as in a [gateway](limits.md#kafka-gateway) with this heap");

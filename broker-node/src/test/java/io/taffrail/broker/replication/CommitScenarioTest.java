@@ -8,6 +8,7 @@ import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.AppendResult;
+import io.taffrail.logstore.LogPin;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -225,6 +226,23 @@ class CommitScenarioTest {
         script.powerCut(2);
         script.start(2);
         assertThat(script.broker(2).log().logStartOffset()).as("durably").isEqualTo(2);
+    }
+
+    @Test
+    void b5RecordsAreDeletedOnlyWhenABackupHasThem() throws IOException {
+        ReplicationScript script = committed("a", "b", "c");
+        LogPin pin = LogPin.place(script.broker(1).log(), 3);
+        var refused = script.broker(1).leader().deleteRecords(OptionalLong.of(3));
+        script.pass(Duration.ofSeconds(11));
+        assertThat(ReplicationScript.now(refused).toString()).contains("a backup is copying");
+        var unused = script.broker(1).leader().deleteRecords(OptionalLong.of(2));
+        script.pass(Duration.ofSeconds(1));
+        assertThat(script.broker(1).log().logStartOffset()).isZero();
+
+        pin.close();
+        script.pass(Duration.ofMillis(100));
+
+        assertThat(script.broker(1).log().logStartOffset()).isEqualTo(2);
     }
 
     @Test

@@ -83,7 +83,8 @@ class HungWriteTest {
                                 target -> {},
                                 FlushObserver.NONE,
                                 MemoryPlan.ofThisProcess(),
-                                TestReplicas.NO_TIERS),
+                                TestReplicas.NO_TIERS,
+                                TestReplicas.noBackups()),
                         TestReplicas.logs(
                                 files,
                                 clock,

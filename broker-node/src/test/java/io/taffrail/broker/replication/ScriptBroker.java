@@ -101,7 +101,8 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
                                 streamed -> target = streamed,
                                 FlushObserver.NONE,
                                 MemoryPlan.ofThisProcess(),
-                                TestReplicas.NO_TIERS),
+                                TestReplicas.NO_TIERS,
+                                TestReplicas.noBackups()),
                         logs,
                         TopicDefaults.BUILT_IN);
     }

@@ -10,6 +10,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
+import io.taffrail.broker.admin.BackupAccess;
 import io.taffrail.broker.admin.DirectoryReport;
 import io.taffrail.broker.admin.NodeFacts;
 import io.taffrail.broker.admin.NodeSetting;
@@ -90,6 +91,10 @@ public final class ApiFixture implements AutoCloseable {
                                 UUID::randomUUID,
                                 (broker, storeId, atMost) ->
                                         CompletableFuture.completedFuture(Optional.empty())),
+                        new BackupAccess(
+                                MemoryPlan.ofThisProcess(),
+                                false,
+                                (request, atMost) -> new CompletableFuture<>()),
                         facts(),
                         executor);
         this.server =

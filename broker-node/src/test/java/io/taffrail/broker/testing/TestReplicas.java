@@ -4,7 +4,9 @@ package io.taffrail.broker.testing;
 import io.taffrail.broker.memory.MemoryPlan;
 import io.taffrail.broker.partition.ReplicaRules;
 import io.taffrail.broker.replication.ReplicaLogs;
+import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.api.FlushObserver;
+import io.taffrail.broker.replication.api.ReplicaBackups;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicaTiers;
@@ -83,6 +85,15 @@ public final class TestReplicas {
                 target -> {},
                 FlushObserver.NONE,
                 MemoryPlan.ofThisProcess(),
-                NO_TIERS);
+                NO_TIERS,
+                noBackups());
+    }
+
+    public static ReplicaBackups noBackups() {
+        return new ReplicaBackups(
+                new CommitHold(),
+                (log, range, isWanted) -> {
+                    throw new AssertionError("no partition is restored");
+                });
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.cli.cluster;
 import io.taffrail.cli.CommandGroup;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.backup.RestoreCommand;
 import io.taffrail.cli.controller.AddControllerCommand;
 import io.taffrail.cli.controller.RemoveControllerCommand;
 import io.taffrail.cli.controller.ReplaceDiskCommand;
@@ -17,8 +18,7 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cluster",
         description =
-                "Show the cluster, move partitions, elect leaders, change the controllers, and complete"
-                        + " upgrades.")
+                "Show the cluster, move partitions, elect leaders, change the controllers, complete upgrades, and restore a backup.")
 public final class ClusterCommand {
     private ClusterCommand() {}
 
@@ -33,6 +33,7 @@ public final class ClusterCommand {
                 new FinalizeCommand(streams, connection),
                 new ReassignCommand(streams, connection),
                 new ElectCommand(streams, connection),
+                new RestoreCommand(streams, connection),
                 new AcceptLossCommand(streams, connection),
                 new ReplaceDiskCommand(streams, connection),
                 new AddControllerCommand(streams, connection),

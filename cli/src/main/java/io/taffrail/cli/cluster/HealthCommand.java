@@ -7,6 +7,7 @@ import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
 import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailClient;
@@ -16,6 +17,7 @@ import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
+import io.taffrail.model.Clock;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.time.Duration;
@@ -127,6 +129,21 @@ final class HealthCommand implements Callable<Integer> {
         for (HealthProblem notice : verdict.notices()) {
             text.append("notice: ").append(PlainText.line(notice.toString())).append('\n');
         }
+        verdict.newestRecoveryPoint()
+                .ifPresent(
+                        time ->
+                                text.append(
+                                        "newest recovery point: %s, %s ago%n"
+                                                .formatted(
+                                                        time,
+                                                        Table.time(
+                                                                Duration.ofMillis(
+                                                                        Math.max(
+                                                                                0,
+                                                                                Clock.SYSTEM
+                                                                                                .wallMs()
+                                                                                        - time
+                                                                                                .toEpochMilli()))))));
         int moving = cluster.health().reassigningPartitionCount();
         if (moving > 0) {
             text.append("partitions being moved: ").append(moving).append('\n');
@@ -150,6 +167,11 @@ final class HealthCommand implements Callable<Integer> {
                             json.writeString(notice.toString());
                         }
                         json.writeEndArray();
+                    }
+                    if (cluster.value().newestRecoveryPoint().isPresent()) {
+                        json.writeStringField(
+                                "newestRecoveryPoint",
+                                cluster.value().newestRecoveryPoint().get().toString());
                     }
                     json.writeObjectFieldStart("health");
                     ProtoJson.fieldsOf(json, cluster, "health");

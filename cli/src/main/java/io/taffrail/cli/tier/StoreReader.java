@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.tier;
 
+import io.taffrail.api.internal.v1.BackupIndex;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.PointCheck;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.PartitionCheck;
@@ -16,8 +20,8 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Reader of the topics in a store. Its methods block. For one thread. */
-final class StoreReader implements AutoCloseable {
+/** Reader of the topics and backups in a store. Its methods block. For one thread. */
+public final class StoreReader implements AutoCloseable {
     private static final int REQUESTS_AT_ONCE = 16;
 
     private final ObjectStore store;
@@ -33,7 +37,7 @@ final class StoreReader implements AutoCloseable {
         return store;
     }
 
-    String location() {
+    public String location() {
         return store.location();
     }
 
@@ -47,6 +51,34 @@ final class StoreReader implements AutoCloseable {
 
     Bucket.Inventory describeAll(Bucket.Contents contents) throws StoreException {
         return await(bucket.describeAll(contents));
+    }
+
+    public <T> T readBackups(Lanes.Request<BackupStore, T> request) throws StoreException {
+        return await(Lanes.call(backups(), request, threads));
+    }
+
+    private BackupStore backups() {
+        return new BackupStore(
+                store, (int) Math.min(1 << 30, Runtime.getRuntime().maxMemory() / 16));
+    }
+
+    /** Downloads and checks all objects of a recovery point. */
+    public List<PointCheck.Hole> check(BackupPoint point, BackupIndex index) throws StoreException {
+        int downloads =
+                (int)
+                        Math.max(
+                                1,
+                                Math.min(
+                                        REQUESTS_AT_ONCE,
+                                        Runtime.getRuntime().maxMemory()
+                                                / 4
+                                                / BackupStore.OBJECT_BYTES));
+        return await(
+                readBackups(
+                                backups ->
+                                        PointCheck.after(
+                                                backups, point.clusterId(), threads, downloads))
+                        .holes(index.getTopicsList(), any -> true));
     }
 
     /** Downloads and checks all objects of a topic. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
+import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.EachName;
 import io.taffrail.cli.JsonLines;
@@ -8,9 +9,11 @@ import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.TopicId;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -52,7 +55,7 @@ final class DeleteCommand implements Callable<Integer> {
     private void delete(String name) throws IOException {
         QueueLosses losses = new QueueLosses(connection, streams, name);
         losses.prepare();
-        Optional<String> objects = noteOnObjects(name);
+        Optional<String> objects = noteOnBackups(name).or(() -> noteOnObjects(name));
         TopicId deleted = connection.ask(admin -> admin.deleteTopic(name));
         if (output.json()) {
             JsonLines.print(
@@ -75,6 +78,32 @@ final class DeleteCommand implements Callable<Integer> {
                     .map(DeleteCommand::noteOnTier);
         } catch (TaffrailException e) {
             return Optional.of("warning: cannot tell whether it had a tier: " + e.getMessage());
+        }
+    }
+
+    /** Never fails either. */
+    private Optional<String> noteOnBackups(String name) {
+        try (TaffrailClient client = connection.open(DESCRIBE_AT_MOST)) {
+            return Optional.of(
+                            (DescribeClusterResponse)
+                                    TaffrailClient.await(
+                                                    RemoteAdmin.of(client.admin())
+                                                            .cluster()
+                                                            .describe())
+                                            .message())
+                    .filter(cluster -> cluster.getBackup().hasNewest())
+                    .map(
+                            cluster ->
+                                    "Its records up to the recovery point of %s stay in the store until that expires. To bring them back, run 'taffrail cluster restore --topic %s'"
+                                            .formatted(
+                                                    Instant.ofEpochSecond(
+                                                            cluster.getBackup()
+                                                                    .getNewest()
+                                                                    .getTime()
+                                                                    .getSeconds()),
+                                                    name));
+        } catch (TaffrailException e) {
+            return Optional.empty(); // the user may not describe the cluster
         }
     }
 

@@ -62,6 +62,13 @@ public final class Format {
                 BYTES.get(unit));
     }
 
+    /** Returns the time since an instant, in whole seconds. */
+    public static String age(Instant since) {
+        return duration(
+                Duration.ofSeconds(
+                        Math.max(0, Duration.between(since, Instant.now()).toSeconds())));
+    }
+
     public static String byteRate(double perSecond) {
         return bytes(perSecond) + "/s";
     }

@@ -11,6 +11,8 @@ import io.taffrail.console.live.Throughput;
 import io.taffrail.console.values.TopicTypes;
 import io.taffrail.console.web.Parameters;
 import io.taffrail.model.cluster.MetadataVersion;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -36,33 +38,35 @@ class ClusterPageTest {
     private static final HealthProblem TORN_TAIL =
             new HealthProblem("1 partition dropped an unfinished write (<x>-1)", "end this notice");
 
-    private static String health(List<HealthProblem> problems, List<HealthProblem> notices) {
-        HealthVerdict verdict = new HealthVerdict(CLUSTER, problems, notices);
-        String page =
-                Templates.render(
+    private static String page(HealthVerdict verdict) {
+        return Templates.render(
+                "cluster",
+                Map.of(
+                        "frame",
+                        new Frame(
+                                "/",
+                                "/",
+                                "",
+                                new Setup("test", true, TopicTypes.NONE),
+                                Optional::empty),
+                        "query",
+                        QUERY,
                         "cluster",
-                        Map.of(
-                                "frame",
-                                new Frame(
-                                        "/",
-                                        "/",
-                                        "",
-                                        new Setup("test", true, TopicTypes.NONE),
-                                        Optional::empty),
-                                "query",
-                                QUERY,
-                                "cluster",
-                                CLUSTER,
-                                "health",
-                                new Part<>(Optional.of(verdict), ""),
-                                "quorum",
-                                new Part<>(Optional.empty(), ""),
-                                "brokers",
-                                List.of(),
-                                "throughput",
-                                new Throughput(),
-                                "map",
-                                Paged.of(List.of(), QUERY, 10)));
+                        CLUSTER,
+                        "health",
+                        new Part<>(Optional.of(verdict), ""),
+                        "quorum",
+                        new Part<>(Optional.empty(), ""),
+                        "brokers",
+                        List.of(),
+                        "throughput",
+                        new Throughput(),
+                        "map",
+                        Paged.of(List.of(), QUERY, 10)));
+    }
+
+    private static String health(List<HealthProblem> problems, List<HealthProblem> notices) {
+        String page = page(new HealthVerdict(CLUSTER, problems, notices));
         int start = page.indexOf("<section id=\"health\"");
         return page.substring(start, page.indexOf("</section>", start));
     }
@@ -83,5 +87,15 @@ class ClusterPageTest {
         assertThat(health(List.of(), List.of(TORN_TAIL)))
                 .contains(">Healthy<", "unfinished write (&lt;x&gt;-1)", "End this notice");
         assertThat(health(List.of(), List.of())).doesNotContain("note warn");
+    }
+
+    @Test
+    void theAgeOfTheNewestBackupStandsThereIfThereIsOne() {
+        Optional<Instant> time = Optional.of(Instant.now().minus(Duration.ofHours(3)));
+
+        assertThat(page(new HealthVerdict(CLUSTER, List.of(), List.of(), time)))
+                .containsPattern("(?s)Age of the newest backup.{0,80}3 ?h");
+        assertThat(page(new HealthVerdict(CLUSTER, List.of(), List.of())))
+                .doesNotContain("newest backup");
     }
 }

@@ -36,6 +36,7 @@ enum Floor {
             "broker.fetch"),
     FEATURES(
             "broker.admin",
+            "broker.backup",
             "broker.coordinator",
             "broker.coordinator.calls",
             "broker.consume",

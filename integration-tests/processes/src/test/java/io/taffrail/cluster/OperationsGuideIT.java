@@ -37,7 +37,7 @@ class OperationsGuideIT {
             Stream.of(
                             "operate/daily.md",
                             "operate/restart-upgrade.md",
-                            "operate/backup.md",
+                            "reference/file-copies.md",
                             "operate/alerts.md",
                             "operate/disasters.md",
                             "reference/recovery.md",

@@ -8,6 +8,7 @@ import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.Sweep;
 import java.util.List;
+import java.util.Optional;
 
 /** Sweeps as a new leader makes them, which knows only the manifest. */
 final class Sweeps {
@@ -16,7 +17,12 @@ final class Sweeps {
     /** Sweeps a partition, and returns the missing objects. */
     static List<ObjectKey> run(PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
-        return Sweep.partition(objects, tier, committed, Sweep.Cleared.notedIn(committed))
+        return Sweep.partition(
+                        objects,
+                        tier,
+                        committed,
+                        Optional.of(committed),
+                        Sweep.Cleared.notedIn(committed))
                 .missing();
     }
 }

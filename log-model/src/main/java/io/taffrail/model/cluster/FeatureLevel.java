@@ -143,6 +143,9 @@ public final class FeatureLevel {
     /** Level at which brokers register further addresses for Kafka's clients, with names. */
     public static final int KAFKA_LISTENERS = 5;
 
+    /** Level with recovery points, their restore, and the topic setting that excludes from them. */
+    public static final int BACKUPS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 
@@ -152,6 +155,9 @@ public final class FeatureLevel {
     public static int ofSetting(String name) {
         if (TopicSetting.named(name).filter(TopicSetting::isOfTiers).isPresent()) {
             return TIERS;
+        }
+        if (name.equals(TopicSetting.BACKUP_ENABLE.key())) {
+            return BACKUPS;
         }
         boolean isNew =
                 InertSettings.isInert(name)

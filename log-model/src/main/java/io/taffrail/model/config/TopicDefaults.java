@@ -54,6 +54,13 @@ public record TopicDefaults(Map<TopicSetting, String> values) {
         return "true".equals(own.get(TopicSetting.REMOTE_STORAGE_ENABLE.key()));
     }
 
+    /**
+     * Returns whether recovery points have the records of a topic with these settings of its own.
+     */
+    public static boolean isBackedUp(Map<String, String> own) {
+        return !"false".equals(own.get(TopicSetting.BACKUP_ENABLE.key()));
+    }
+
     /** Returns a warning if a tiered topic's own {@code segment.ms} delays its uploads. */
     public static Optional<String> lateUploads(String topic, Map<String, String> own) {
         return Optional.ofNullable(own.get(TopicSetting.SEGMENT_MS.key()))

@@ -116,7 +116,12 @@ public enum TopicSetting {
             "local.retention.bytes",
             "-2",
             "Size in bytes of a tiered partition's log that brokers keep; -1 or -2: as much as retention.bytes.",
-            longFrom(-2));
+            longFrom(-2)),
+    BACKUP_ENABLE(
+            "backup.enable",
+            "true",
+            "Whether the cluster's backups have the records of this topic: true or false. With false, a restore brings it back empty.",
+            oneOf("true", "false"));
 
     private final String key;
     private final String builtIn;
@@ -163,10 +168,11 @@ public enum TopicSetting {
 
     /**
      * Returns whether a node's configuration may have a default for it. Tiering is turned on for
-     * each topic, because the store and the topic are checked at that moment.
+     * each topic, because the store and the topic are checked at that moment. An exclusion from
+     * backups must be visible in the topic's own settings.
      */
     public boolean hasClusterDefault() {
-        return this != REMOTE_STORAGE_ENABLE;
+        return this != REMOTE_STORAGE_ENABLE && this != BACKUP_ENABLE;
     }
 
     /** Returns the description for people: meaning, unit and range. */

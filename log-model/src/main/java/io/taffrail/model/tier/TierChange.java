@@ -26,4 +26,7 @@ public sealed interface TierChange {
 
     /** Change for a retired tier that is known to be empty. */
     record Forgotten(TierId tierId) implements TierChange {}
+
+    /** Change of the recovery points or of a restore. */
+    record BackupChanged(BackupChange change) implements TierChange {}
 }

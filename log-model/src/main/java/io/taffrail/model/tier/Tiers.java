@@ -18,7 +18,8 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * Tiers of all topics of a cluster. Immutable, and the same object until they change.
+ * Tiers of all topics of a cluster, and its backups in the same store. Immutable, and the same
+ * object until they change.
  *
  * @param storeId id that brokers must find in their store; empty until tiering is first turned on
  * @param retired time of retirement of each tier whose objects must be deleted (S7)
@@ -28,9 +29,15 @@ public record Tiers(
         Optional<UUID> storeId,
         PMap<TopicId, Topic> topics,
         PSortedMap<TierId, Long> retired,
-        PSortedSet<TierId> deleting) {
+        PSortedSet<TierId> deleting,
+        Backups backups) {
     public static final Tiers EMPTY =
-            new Tiers(Optional.empty(), HashTreePMap.empty(), TreePMap.empty(), TreePSet.empty());
+            new Tiers(
+                    Optional.empty(),
+                    HashTreePMap.empty(),
+                    TreePMap.empty(),
+                    TreePSet.empty(),
+                    Backups.EMPTY);
 
     /** Time for which a retired tier is remembered, because a late PUT may still arrive (S7). */
     public static final Duration RETIREMENT = Duration.ofDays(1);
@@ -74,7 +81,7 @@ public record Tiers(
 
     public Tiers apply(TierChange change) {
         if (change instanceof TierChange.StoreAdopted adopted) {
-            return new Tiers(Optional.of(adopted.storeId()), topics, retired, deleting);
+            return new Tiers(Optional.of(adopted.storeId()), topics, retired, deleting, backups);
         }
         if (change instanceof TierChange.TopicPlaced placed) {
             Topic before = topics.get(placed.tier().topicId());
@@ -82,7 +89,7 @@ public record Tiers(
                     new Topic(placed.tier(), before == null ? TreePMap.empty() : before.states));
         }
         if (change instanceof TierChange.TopicRemoved removed) {
-            return new Tiers(storeId, topics.minus(removed.topicId()), retired, deleting);
+            return new Tiers(storeId, topics.minus(removed.topicId()), retired, deleting, backups);
         }
         if (change instanceof TierChange.StateChanged changed) {
             Topic topic = topics.get(changed.topicId());
@@ -95,17 +102,23 @@ public record Tiers(
                     storeId,
                     topics,
                     retired.plus(gone.tierId(), gone.timeMs()),
-                    deleting.minus(gone.tierId()));
+                    deleting.minus(gone.tierId()),
+                    backups);
         }
         if (change instanceof TierChange.DeletionBegun begun) {
-            return new Tiers(storeId, topics, retired, deleting.plus(begun.tierId()));
+            return new Tiers(storeId, topics, retired, deleting.plus(begun.tierId()), backups);
+        }
+        if (change instanceof TierChange.BackupChanged changed) {
+            return new Tiers(storeId, topics, retired, deleting, backups.apply(changed.change()));
         }
         TierId forgotten = ((TierChange.Forgotten) change).tierId();
-        return new Tiers(storeId, topics, retired.minus(forgotten), deleting.minus(forgotten));
+        return new Tiers(
+                storeId, topics, retired.minus(forgotten), deleting.minus(forgotten), backups);
     }
 
     private Tiers with(Topic topic) {
-        return new Tiers(storeId, topics.plus(topic.tier.topicId(), topic), retired, deleting);
+        return new Tiers(
+                storeId, topics.plus(topic.tier.topicId(), topic), retired, deleting, backups);
     }
 
     /**
@@ -117,6 +130,8 @@ public record Tiers(
         storeId.ifPresent(id -> action.accept(new TierChange.StoreAdopted(id)));
         retired.forEach((id, timeMs) -> action.accept(new TierChange.Retired(id, timeMs)));
         deleting.forEach(id -> action.accept(new TierChange.DeletionBegun(id)));
+        backups.forEachChange(
+                topicIds, change -> action.accept(new TierChange.BackupChanged(change)));
         for (TopicId topicId : topicIds) {
             of(topicId).ifPresent(tier -> action.accept(new TierChange.TopicPlaced(tier)));
             statesOf(topicId)

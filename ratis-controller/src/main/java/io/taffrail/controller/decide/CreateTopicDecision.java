@@ -34,7 +34,9 @@ final class CreateTopicDecision {
                             .with("required", FeatureLevel.GROUPS));
         }
         Assignments assignments = new Assignments(draft);
-        Optional<LogFailure> refusal = refusal(draft, assignments, command);
+        Optional<LogFailure> refusal =
+                PointRestoreDecision.exclusion(draft)
+                        .or(() -> refusal(draft, assignments, command));
         if (refusal.isPresent()) {
             return draft.refuse(refusal.get());
         }

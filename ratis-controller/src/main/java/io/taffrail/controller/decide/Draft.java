@@ -12,6 +12,7 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.TierChange;
 import java.util.ArrayList;
 import java.util.List;
@@ -84,6 +85,10 @@ final class Draft {
 
     void add(TierChange change) {
         add(new MetadataChange.TierChanged(change));
+    }
+
+    void add(BackupChange change) {
+        add(new TierChange.BackupChanged(change));
     }
 
     void put(BrokerEntry broker) {

@@ -112,6 +112,15 @@ public final class RecoveryDecision {
                         .mapToInt(Survivor::featureLevel)
                         .reduce(image.featureLevel(), Math::max);
         apply(new MetadataChange.FeatureLevelChanged(level));
+        // Its points are in the folder of the former cluster, which may still run.
+        image.tiers()
+                .backups()
+                .ending()
+                .forEach(
+                        change ->
+                                apply(
+                                        new MetadataChange.TierChanged(
+                                                new TierChange.BackupChanged(change))));
         List<BrokerEntry> lost =
                 image.brokers().stream()
                         .filter(each -> !brokers.containsKey(each.brokerId()))

@@ -25,7 +25,9 @@ final class RestoreDecision {
     static Decision decide(Draft draft, TierRequest.Restore request) {
         Assignments assignments = new Assignments(draft);
         Optional<LogFailure> refusal =
-                conflict(draft.image(), request).or(() -> mistake(draft, assignments, request));
+                PointRestoreDecision.exclusion(draft)
+                        .or(() -> conflict(draft.image(), request))
+                        .or(() -> mistake(draft, assignments, request));
         if (refusal.isPresent()) {
             return draft.refuse(refusal.get());
         }

@@ -21,6 +21,9 @@ final class TierDecision {
     private TierDecision() {}
 
     static Decision decide(Draft draft, TierRequest request) {
+        if (request instanceof TierRequest.Backup backup) {
+            return BackupDecision.decide(draft, backup.request());
+        }
         if (!draft.supports(FeatureLevel.TIERS)) {
             return draft.refuse(
                     LogFailure.of(
@@ -48,14 +51,17 @@ final class TierDecision {
     }
 
     /**
-     * Takes a store, unless a topic uses the present one. That happens if two operators turn
-     * tiering on at once, and all brokers have then found both ids.
+     * Takes a store, unless a topic or a restore uses the present one. That happens if two
+     * operators turn tiering on at once, and all brokers have then found both ids.
      */
-    private static void adopt(Draft draft, UUID storeId) {
+    static void adopt(Draft draft, UUID storeId) {
         Tiers tiers = draft.image().tiers();
-        if (tiers.topics().isEmpty() && !tiers.storeId().equals(Optional.of(storeId))) {
+        if (tiers.topics().isEmpty()
+                && tiers.backups().unfilled().isEmpty()
+                && !tiers.storeId().equals(Optional.of(storeId))) {
             // No broker reaches the former store, so none could ever empty these.
             tiers.retired().keySet().forEach(id -> draft.add(new TierChange.Forgotten(id)));
+            tiers.backups().ending().forEach(draft::add);
             draft.add(new TierChange.StoreAdopted(storeId));
         }
     }

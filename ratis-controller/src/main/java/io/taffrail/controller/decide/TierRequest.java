@@ -50,4 +50,7 @@ public sealed interface TierRequest {
 
     /** Declaration by an operator that the cluster of a topic's latest former tier is gone. */
     record TakeOver(TopicId topicId) implements TierRequest {}
+
+    /** Request about recovery points. */
+    record Backup(BackupRequest request) implements TierRequest {}
 }

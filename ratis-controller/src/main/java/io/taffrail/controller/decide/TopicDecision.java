@@ -6,6 +6,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.tier.BackupChange;
 import java.util.Optional;
 
 /** Decision on the deletion of a topic, and the lookup that all decisions on topics share. */
@@ -17,10 +18,29 @@ final class TopicDecision {
         if (topic.isEmpty()) {
             return draft.refuse(unknown(command.name(), command.topicId()));
         }
-        draft.ledger(draft.ledger().withoutTopic(topic.get()));
-        TierSwitch.retire(draft, topic.get().topic().topicId());
-        draft.add(new MetadataChange.TopicDeleted(topic.get().topic().topicId()));
+        Optional<LogFailure> exclusion = PointRestoreDecision.exclusion(draft);
+        if (exclusion.isPresent()) {
+            return draft.refuse(exclusion.get());
+        }
+        remove(draft, topic.get());
         return draft.accept(new Reply.Done());
+    }
+
+    static void remove(Draft draft, TopicImage topic) {
+        TopicId topicId = topic.topic().topicId();
+        draft.ledger(draft.ledger().withoutTopic(topic));
+        TierSwitch.retire(draft, topicId);
+        draft.image()
+                .tiers()
+                .backups()
+                .unfilledOf(topicId)
+                .keySet()
+                .forEach(
+                        partition ->
+                                draft.add(
+                                        new BackupChange.Filling(
+                                                topicId, partition, Optional.empty())));
+        draft.add(new MetadataChange.TopicDeleted(topicId));
     }
 
     static Optional<TopicImage> find(Draft draft, String name, Optional<TopicId> topicId) {

@@ -36,6 +36,10 @@ public final class TierCommands {
                             new TierRequest.BeginDeletion(
                                     TierTranslator.toTierId(proto.getBeginDeletion().getTierId()),
                                     proto.getBeginDeletion().getTimeMs());
+                    case BACKUP ->
+                            new TierRequest.Backup(BackupCommands.toModel(proto.getBackup()));
+                    case RESTORE_POINT ->
+                            new TierRequest.Backup(BackupCommands.toModel(proto.getRestorePoint()));
                     case RESTORE -> toModel(proto.getRestore());
                     case TAKE_OVER_TOPIC_ID ->
                             new TierRequest.TakeOver(
@@ -56,6 +60,9 @@ public final class TierCommands {
     }
 
     static TierCommand toProto(TierRequest request) {
+        if (request instanceof TierRequest.Backup backup) {
+            return BackupCommands.toProto(backup.request());
+        }
         TierCommand.Builder proto = TierCommand.newBuilder();
         if (request instanceof TierRequest.AdoptStore adoption) {
             proto.setAdoptStoreId(TierTranslator.toProto(adoption.storeId()));

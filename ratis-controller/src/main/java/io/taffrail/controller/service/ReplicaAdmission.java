@@ -3,6 +3,7 @@ package io.taffrail.controller.service;
 
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.controller.decide.BackupRequest;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.TierRequest;
@@ -92,8 +93,13 @@ final class ReplicaAdmission {
                 || command instanceof Command.ReassignPartitions
                 || command instanceof Command.DecommissionBroker
                 || command instanceof Command.DrainBroker
-                || (command instanceof Command.ChangeTiers change
-                        && change.request() instanceof TierRequest.Restore);
+                || (command instanceof Command.ChangeTiers change && isRestore(change.request()));
+    }
+
+    private static boolean isRestore(TierRequest request) {
+        return request instanceof TierRequest.Restore
+                || (request instanceof TierRequest.Backup backup
+                        && backup.request() instanceof BackupRequest.Restore);
     }
 
     /**

@@ -3,7 +3,6 @@ package io.taffrail.tier.bucket;
 
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
@@ -82,46 +81,13 @@ public final class BareTier {
             if (!node.getPage() && node.getExtent().getBytes() > 0) {
                 ByteBuffer entries =
                         objects.section(node, objects.footer(node).getChunks(0).getSection());
-                return new Part(stored, Optional.of(idFor(entries, objects.partition(), tierId)));
+                return new Part(
+                        stored,
+                        Optional.of(
+                                EquivalentId.ofEntry(
+                                        entries, objects.partition(), tierId.value())));
             }
         }
         return new Part(stored, Optional.empty());
-    }
-
-    /**
-     * Solves for the last 32 bits of the id, by Gaussian elimination. A CRC is linear and
-     * one-to-one in them.
-     */
-    private static TopicId idFor(ByteBuffer entry, int partition, TierId tierId) {
-        int base = RecordBatchLayout.computePlacementCrc(entry, 0, flipped(tierId, 0), partition);
-        // A row has a change of the checksum in its upper half, and the bits that cause it in the
-        // lower.
-        long[] rows = new long[Integer.SIZE];
-        for (int bit = 0; bit < Integer.SIZE; bit++) {
-            long change =
-                    base
-                            ^ RecordBatchLayout.computePlacementCrc(
-                                    entry, 0, flipped(tierId, 1L << bit), partition);
-            long row = reduced((change << Integer.SIZE) | (1L << bit), rows);
-            rows[Long.numberOfLeadingZeros(row)] = row;
-        }
-        long wanted = base ^ RecordBatchLayout.placementCrc32c(entry, 0);
-        return flipped(tierId, reduced(wanted << Integer.SIZE, rows));
-    }
-
-    private static long reduced(long row, long[] rows) {
-        long rest = row;
-        for (int i = 0; i < rows.length; i++) {
-            if (Long.numberOfLeadingZeros(rest) == i) {
-                rest ^= rows[i];
-            }
-        }
-        return rest;
-    }
-
-    private static TopicId flipped(TierId tierId, long bits) {
-        return new TopicId(
-                tierId.value().getMostSignificantBits(),
-                tierId.value().getLeastSignificantBits() ^ bits);
     }
 }

@@ -20,11 +20,9 @@ import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.store.StoreException.Kind;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -33,10 +31,6 @@ import java.util.function.Predicate;
  */
 public record PartitionObjects(ObjectStore store, int partition) {
     private static final int ATTEMPTS = 3;
-
-    private interface Download {
-        ByteBuffer get() throws StoreException;
-    }
 
     /** Receiver of keys. */
     public interface KeyVisitor {
@@ -200,26 +194,10 @@ public record PartitionObjects(ObjectStore store, int partition) {
                 bytes -> Checksum.of(bytes) == section.getCrc32C());
     }
 
-    /**
-     * Downloads again after a mismatch. The object is damaged only if the same bytes come twice.
-     */
-    private ByteBuffer checked(ObjectKey key, Download download, Predicate<ByteBuffer> isIntact)
+    private ByteBuffer checked(
+            ObjectKey key, Downloads.Download download, Predicate<ByteBuffer> isIntact)
             throws StoreException {
-        Set<Integer> wrong = new HashSet<>();
-        while (wrong.size() < ATTEMPTS) {
-            ByteBuffer bytes = download.get();
-            if (isIntact.test(bytes)) {
-                return bytes;
-            }
-            if (!wrong.add(Checksum.of(bytes))) {
-                throw new StoreException(
-                        Kind.DAMAGED, describe(key) + " does not match its checksum");
-            }
-        }
-        throw new StoreException(
-                Kind.UNAVAILABLE,
-                describe(key)
-                        + " arrived with other damage each time: check the network and the store");
+        return Downloads.checked(() -> describe(key), download, isIntact);
     }
 
     public ObjectKey keyOf(TierNode node) {

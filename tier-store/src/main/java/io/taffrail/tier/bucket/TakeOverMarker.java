@@ -1,10 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.tier.bucket;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.taffrail.model.tier.TierId;
-import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.List;
@@ -22,30 +19,22 @@ public final class TakeOverMarker {
         return tierId + "/taken-over/";
     }
 
+    public static MarkerFolder of(ObjectStore store, TierId tierId) {
+        return new MarkerFolder(store, folderIn(tierId));
+    }
+
     /**
-     * Makes a tier the only successor of another. It needs no conditional PUT: of two that claim at
-     * once, at least one sees the other's marker after its own PUT, and withdraws.
-     *
-     * @return the other tier that has claimed it, or empty if the claim holds
+     * Makes a tier the only successor of another. Returns the rival, or empty if the claim holds.
      */
     public static Optional<TierId> claim(ObjectStore store, TierId former, TierId successor)
             throws StoreException {
-        Optional<TierId> rival = rivalOf(store, former, successor);
-        if (rival.isPresent()) {
-            return rival;
-        }
-        create(store, former, successor);
-        rival = rivalOf(store, former, successor);
-        if (rival.isPresent()) {
-            delete(store, former, successor);
-        }
-        return rival;
+        return of(store, former).claim(successor.value()).map(TierId::new);
     }
 
     /** Returns a tier other than {@code successor} that has taken over {@code former}. */
     public static Optional<TierId> rivalOf(ObjectStore store, TierId former, TierId successor)
             throws StoreException {
-        return successorsOf(store, former).stream().filter(id -> !id.equals(successor)).findFirst();
+        return of(store, former).rivalOf(successor.value()).map(TierId::new);
     }
 
     /**
@@ -70,25 +59,15 @@ public final class TakeOverMarker {
         return false;
     }
 
-    private static void create(ObjectStore store, TierId former, TierId successor)
-            throws StoreException {
-        store.put(
-                folderIn(former) + successor,
-                Content.of("taffrail-taken-over 1\n".getBytes(UTF_8)));
-    }
-
     public static void delete(ObjectStore store, TierId former, TierId successor)
             throws StoreException {
-        store.delete(folderIn(former) + successor);
+        of(store, former).delete(successor.value());
     }
 
     /** Returns the tiers that have taken over this one. There is more than one after a failure. */
     public static List<TierId> successorsOf(ObjectStore store, TierId tierId)
             throws StoreException {
-        String folder = folderIn(tierId);
-        return store.list(folder, "").stream()
-                .flatMap(object -> TierId.parse(object.key().substring(folder.length())).stream())
-                .toList();
+        return of(store, tierId).successors().stream().map(TierId::new).toList();
     }
 
     /** Throws a refusal if a tier was taken over. */

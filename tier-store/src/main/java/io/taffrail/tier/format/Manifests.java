@@ -7,7 +7,6 @@ import io.taffrail.api.internal.v1.TierEnd;
 import io.taffrail.api.internal.v1.TierEpoch;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierPointer;
-import io.taffrail.logstore.files.Checksum;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.tier.Uploaded;
 import java.nio.ByteBuffer;
@@ -19,9 +18,7 @@ public final class Manifests {
     /** Limit for a download. A manifest with a petabyte has less than a tenth of it. */
     public static final int MAX_BYTES = 64 << 20;
 
-    private static final int MAGIC = 0x5446544D;
-    private static final int VERSION = 1;
-    private static final int HEADER_BYTES = 2 * Integer.BYTES;
+    private static final Envelope ENVELOPE = new Envelope(0x5446544D, 1);
 
     private Manifests() {}
 
@@ -34,34 +31,23 @@ public final class Manifests {
     }
 
     public static byte[] encode(TierManifest manifest) {
-        ByteBuffer bytes =
-                ByteBuffer.allocate(HEADER_BYTES + manifest.getSerializedSize() + Integer.BYTES);
-        bytes.putInt(MAGIC).putInt(VERSION).put(manifest.toByteArray());
-        return bytes.putInt(Checksum.of(bytes.duplicate().flip())).array();
+        return ENVELOPE.encode(manifest);
     }
 
     /** Returns whether the bytes of a manifest match the checksum at their end. */
     public static boolean isIntact(ByteBuffer bytes) {
-        return bytes.limit() >= HEADER_BYTES + Integer.BYTES
-                && bytes.getInt(0) == MAGIC
-                && checksumOf(bytes) == Checksum.of(bytes.slice(0, bytes.limit() - Integer.BYTES));
+        return ENVELOPE.isIntact(bytes);
     }
 
     /** Returns the checksum that intact bytes of a manifest end with. */
     public static int checksumOf(ByteBuffer bytes) {
-        return bytes.getInt(bytes.limit() - Integer.BYTES);
+        return Envelope.checksumOf(bytes);
     }
 
     /** Reads intact bytes. Returns empty if a later version wrote them in another format. */
     public static Optional<TierManifest> decode(ByteBuffer bytes)
             throws InvalidProtocolBufferException {
-        return bytes.getInt(Integer.BYTES) == VERSION
-                ? Optional.of(
-                        TierManifest.parseFrom(
-                                bytes.slice(
-                                        HEADER_BYTES,
-                                        bytes.limit() - HEADER_BYTES - Integer.BYTES)))
-                : Optional.empty();
+        return ENVELOPE.decode(bytes, TierManifest.parser());
     }
 
     /** Returns the pointer to a manifest with this checksum. */

@@ -3,6 +3,7 @@ package io.taffrail.tier.store;
 
 import io.taffrail.model.Backoff;
 import io.taffrail.model.Clock;
+import io.taffrail.tier.store.ObjectStore.Listed;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -68,8 +69,9 @@ public final class RetryingStore implements ObjectStore {
                 hasAnswered = true;
                 return answer;
             } catch (StoreException e) {
+
                 if (e.kind() != StoreException.Kind.UNAVAILABLE
-                        || attempt >= (hasAnswered ? ATTEMPTS : FIRST_ATTEMPTS)
+                        || attempt >= (hasAnswered || e.isOverload() ? ATTEMPTS : FIRST_ATTEMPTS)
                         || clock.nanoTime() - startNanos >= atMost.toNanos()) {
                     throw e;
                 }

@@ -75,7 +75,9 @@ final class S3Failures {
         if (failure instanceof AwsServiceException answer) {
             // The SDK's exception is not the cause, because it has the server's text in full.
             Diagnosis diagnosis = diagnose(action, answer);
-            return of(diagnosis.kind, action, key, diagnosis.advice + " (" + quote(answer) + ")");
+            StoreException result =
+                    of(diagnosis.kind, action, key, diagnosis.advice + " (" + quote(answer) + ")");
+            return isOverload(answer) ? result.asOverload() : result;
         }
         Diagnosis diagnosis = diagnoseTransfer(failure);
         Throwable transfer =

@@ -20,6 +20,7 @@ public final class StoreException extends IOException {
     }
 
     private final Kind kind;
+    private boolean isOverload;
 
     public StoreException(Kind kind, String message) {
         this(kind, message, null);
@@ -28,6 +29,16 @@ public final class StoreException extends IOException {
     public StoreException(Kind kind, String message, Throwable cause) {
         super(message, cause);
         this.kind = kind;
+    }
+
+    /** Returns this failure as one of a server that is there, but cannot serve the request now. */
+    StoreException asOverload() {
+        isOverload = true;
+        return this;
+    }
+
+    boolean isOverload() {
+        return isOverload;
     }
 
     public Kind kind() {

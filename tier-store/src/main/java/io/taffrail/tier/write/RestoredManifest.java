@@ -28,7 +28,7 @@ import java.util.Optional;
  */
 public final class RestoredManifest {
     /** Distance to the former leader epochs. That cluster may have used more than it uploaded. */
-    static final int EPOCH_MARGIN = 1_000_000;
+    public static final int EPOCH_MARGIN = 1_000_000;
 
     private RestoredManifest() {}
 

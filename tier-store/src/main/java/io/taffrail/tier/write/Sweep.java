@@ -55,17 +55,31 @@ public final class Sweep {
     /**
      * Deletes the objects of a partition that were named before a committed manifest, or in a tier
      * that it has taken over, and that it does not need. Deletes none if some were put back.
+     *
+     * @param oldest oldest manifest that must stay whole: the committed one, unless a recovery
+     *     point names another (B8). If it is empty, nothing is deleted
      */
     public static Result partition(
-            PartitionObjects objects, TopicTier tier, TierManifest committed, Cleared cleared)
+            PartitionObjects objects,
+            TopicTier tier,
+            TierManifest committed,
+            Optional<TierManifest> oldest,
+            Cleared cleared)
             throws StoreException {
         TakeOverMarker.requireNone(objects.store(), tier.tierId(), committed.getTopic().getName());
         Set<ObjectKey> needed = needs(objects, committed);
         // One listing serves the search and the deletion, because a copy may begin between two.
         Map<ObjectKey, Long> listed = list(objects, tier, needed);
         List<ObjectKey> missing = needed.stream().filter(key -> !listed.containsKey(key)).toList();
+        if (oldest.isEmpty()) {
+            return new Result(missing, Optional.empty());
+        }
+        if (!oldest.get().equals(committed)) {
+            needed.addAll(needs(objects, oldest.get()));
+        }
         Map<ObjectKey, Long> unneeded = new LinkedHashMap<>(listed);
-        unneeded.keySet().removeIf(key -> needed.contains(key) || !reaches(key, tier, committed));
+        unneeded.keySet()
+                .removeIf(key -> needed.contains(key) || !reaches(key, tier, oldest.get()));
         Optional<ObjectKey> returned = new ReturnedHistory(objects, cleared, unneeded).find(needed);
         if (returned.isEmpty()) {
             List<ObjectKey> deleted = new ArrayList<>();

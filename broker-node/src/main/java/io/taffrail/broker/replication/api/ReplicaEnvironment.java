@@ -31,4 +31,5 @@ public record ReplicaEnvironment(
         ReplicaStreams streams,
         FlushObserver flushes,
         MemoryPlan memory,
-        ReplicaTiers tiers) {}
+        ReplicaTiers tiers,
+        ReplicaBackups backups) {}

@@ -33,8 +33,10 @@ final class LeaderProgress {
     private final Clock clock;
     private final Runnable onCommitted;
     private final Runnable onEvent;
+    private final Runnable resume = this::resume;
     private final LeaderState state; // guarded by this
     private boolean over; // guarded by this
+    private boolean deferred; // guarded by this; the marks wait for the end of a hold (B2)
     private volatile Marks marks;
 
     /**
@@ -108,7 +110,12 @@ final class LeaderProgress {
                 return false;
             }
             moved = event.happen();
-            marks = marks(state);
+            deferred = deferred || (moved && environment.backups().hold().defers(resume));
+            if (deferred) {
+                moved = false;
+            } else {
+                marks = marks(state);
+            }
             if (moved) {
                 log.advanceHighWatermark(marks.highWatermark());
             }
@@ -118,6 +125,21 @@ final class LeaderProgress {
             onCommitted.run();
         }
         return moved;
+    }
+
+    private void resume() {
+        change(
+                () -> {
+                    deferred = false;
+                    return true;
+                });
+    }
+
+    /**
+     * Returns the reported high watermark, after any change that has not seen the start of a hold.
+     */
+    synchronized OptionalLong held() {
+        return over ? OptionalLong.empty() : marks.reported();
     }
 
     /** Calls {@link LeaderState#duplicateAnsweredAt}. */

@@ -298,6 +298,28 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         return readers.subscribe(listener);
     }
 
+    /**
+     * Returns the high watermark during a {@link CommitHold}, or empty if it is unknown or the
+     * epoch has ended.
+     */
+    public OptionalLong heldHighWatermark() {
+        return progress.held();
+    }
+
+    /** Returns the log, for a backup that reads it. */
+    public PartitionLog log() {
+        return log;
+    }
+
+    /**
+     * Returns whether every replica that could be elected has a log from this start up to this end
+     * (B13).
+     */
+    public boolean hasReplicated(long startOffset, long endOffset) {
+        return highWatermark().orElse(-1) >= endOffset
+                && progress.is(state -> state.isLogStartInSync(startOffset));
+    }
+
     /** Returns this leadership as the streams to its followers see it. */
     public ReplicationSource replication() {
         return followers;

@@ -7,6 +7,7 @@ import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.stream.DiskQueue;
 import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.logstore.LogPin;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -40,6 +42,9 @@ final class LogStartMoves {
     private final CommitWaiters waiting = new CommitWaiters(0); // until the log start is in sync
     private final CommitWaiters uncommitted =
             new CommitWaiters(0); // until the metadata has it (S5)
+
+    private final CommitWaiters pinned = new CommitWaiters(0); // until a backup has the log (B5)
+    private final AtomicLong tickets = new AtomicLong(); // of those waiters
 
     /**
      * @param logStart returns the log start, which is below the local one in a tiered topic
@@ -71,7 +76,12 @@ final class LogStartMoves {
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(refusal.get());
         }
-        return inMetadata(before)
+        return afterBackup(before)
+                .thenCompose(
+                        late ->
+                                late.isPresent()
+                                        ? CompletableFuture.completedFuture(late)
+                                        : inMetadata(before))
                 .thenApplyAsync(
                         late ->
                                 late.or(epoch::ended)
@@ -90,6 +100,15 @@ final class LogStartMoves {
                     DeleteOutcome.inTransaction(before, logStart.getAsLong(), stableOffset));
         }
         return epoch.ended().map(DeleteOutcome.Refused::new);
+    }
+
+    /** Completes when no backup needs the records. Its groups may not have read them yet (B5). */
+    private CompletableFuture<Optional<LogFailure>> afterBackup(long offset) {
+        return LogPin.isPlacedOn(log) && offset > logStart.getAsLong()
+                ? pinned.await(
+                        tickets.incrementAndGet(),
+                        environment.clock().nanoTime() + TIMEOUT.toNanos())
+                : CompletableFuture.completedFuture(Optional.empty());
     }
 
     /** Completes when the controllers have the log start of a tiered partition. Needs no store. */
@@ -166,6 +185,19 @@ final class LogStartMoves {
 
     /** Fails the requests whose deadline has passed with NOT_COMMITTED_IN_TIME. */
     void expire(long now) {
+        if (pinned.size() > 0) {
+            long last = tickets.get();
+            if (!LogPin.isPlacedOn(log)) {
+                pinned.reached(last);
+            }
+            pinned.expire(
+                    now,
+                    LogFailure.of(
+                            LogError.NOT_COMMITTED_IN_TIME,
+                            "a backup is copying "
+                                    + log.partition()
+                                    + ", so no record was deleted: try again"));
+        }
         if (uncommitted.size() > 0) {
             uncommitted.expire(
                     now,
@@ -189,6 +221,7 @@ final class LogStartMoves {
 
     /** Fails all waiting requests, because the epoch is over. */
     void end(LogFailure why) {
+        pinned.end(why);
         uncommitted.end(why);
         waiting.end(why);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.v1.BackupStatus;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.client.admin.BrokerDescription;
@@ -47,7 +48,13 @@ final class ClusterValues {
         return new HealthVerdict(
                 cluster(cluster),
                 problems(cluster.getVerdict().getProblemsList()),
-                problems(cluster.getVerdict().getNoticesList()));
+                problems(cluster.getVerdict().getNoticesList()),
+                Optional.of(cluster.getBackup())
+                        .filter(BackupStatus::hasNewest)
+                        .map(
+                                backup ->
+                                        Instant.ofEpochSecond(
+                                                backup.getNewest().getTime().getSeconds())));
     }
 
     private static List<HealthProblem> problems(List<io.taffrail.api.v1.HealthProblem> found) {

@@ -74,6 +74,7 @@ public final class RemoteAdmin implements Admin {
     private final DepartureCalls departures;
     private final ControllerCalls controllers;
     private final AccessCalls access;
+    private final BackupCalls backups;
     private final GroupCalls groups;
     private final QueueCalls queues;
     private final TransactionCalls transactions;
@@ -86,6 +87,7 @@ public final class RemoteAdmin implements Admin {
         this.departures = new DepartureCalls(connection);
         this.controllers = new ControllerCalls(connection);
         this.access = new AccessCalls(connection);
+        this.backups = new BackupCalls(connection);
         this.groups = new GroupCalls(connection);
         this.queues = new QueueCalls(connection);
         this.transactions = new TransactionCalls(connection);
@@ -118,6 +120,10 @@ public final class RemoteAdmin implements Admin {
 
     public AccessCalls access() {
         return access;
+    }
+
+    public BackupCalls backups() {
+        return backups;
     }
 
     public GroupCalls groups() {

@@ -1,0 +1,368 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.TierTranslator;
+import io.taffrail.api.internal.v1.BackupIndex;
+import io.taffrail.api.internal.v1.BackupTopic;
+import io.taffrail.api.v1.RestoreClusterRequest;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.Unfilled;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.backup.PointCheck.Hole;
+import io.taffrail.tier.backup.Series;
+import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.bucket.PartitionObjects;
+import io.taffrail.tier.store.StoreException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Search for the recovery point that a request means, and for what it lacks (B10). Thread-safe.
+ * Refusals are thrown for the client.
+ *
+ * @param downloads number of pieces that may be in memory at once
+ */
+record PointChoice(
+        BackupStore backups,
+        Executor threads,
+        int downloads,
+        MetadataImage image,
+        UUID clusterId,
+        RestoreClusterRequest request) {
+    /** Number of older points that are tried in the search for a whole one. */
+    private static final int MAX_CANDIDATES = 20;
+
+    /**
+     * Point that was chosen.
+     *
+     * @param older the points before it, the newest first
+     */
+    record Chosen(
+            BackupIndex index,
+            List<BackupTopic> topics,
+            List<BackupPoint> older,
+            boolean isResumed) {
+        BackupPoint point() {
+            return BackupTranslator.toModel(index.getName());
+        }
+    }
+
+    private boolean isOfTopic() {
+        return !request.getTopic().isEmpty();
+    }
+
+    private Optional<Instant> time() {
+        return request.hasTime()
+                ? Optional.of(Instant.ofEpochSecond(request.getTime().getSeconds()))
+                : Optional.empty();
+    }
+
+    /** Returns the point. Blocks. */
+    Chosen choose() throws StoreException {
+        try {
+            return isOfTopic() ? ofTopic() : ofCluster();
+        } catch (Series.ChoiceException e) {
+            throw StoreAdmission.refusal(e.getMessage());
+        }
+    }
+
+    private Chosen ofCluster() throws StoreException, Series.ChoiceException {
+        Optional<BackupChange.Origin> origin = image.tiers().backups().origin();
+        if (origin.filter(BackupChange.Origin::isReleased).isPresent()) {
+            throw StoreAdmission.refusal(
+                    "this cluster was restored from the recovery point of %s. For another restore, start a new cluster with empty data directories"
+                            .formatted(origin.get().point().time()));
+        }
+        Optional<UUID> asked =
+                Optional.of(request.getClusterId())
+                        .filter(id -> !id.isEmpty())
+                        .map(UUID::fromString)
+                        .or(() -> origin.map(from -> from.point().clusterId()));
+        List<Series> all = backups.allSeries();
+        List<Series> others =
+                all.stream().filter(series -> !series.clusterId().equals(clusterId)).toList();
+        if (asked.equals(Optional.of(clusterId)) || (others.isEmpty() && !all.isEmpty())) {
+            throw StoreAdmission.refusal(
+                    "a cluster cannot restore its own recovery points. Start a new cluster with empty data directories. To bring back one deleted topic, give --topic");
+        }
+        List<BackupPoint> points =
+                candidates(Series.choose(others, asked, backups.store().location()));
+        // Without a choice, a repeated command continues, although the store may have newer points.
+        BackupPoint point =
+                origin.map(BackupChange.Origin::point)
+                        .filter(from -> !request.hasTime() && points.contains(from))
+                        .orElse(points.get(0));
+        List<BackupPoint> older = points.subList(points.indexOf(point) + 1, points.size());
+        try {
+            BackupIndex index = backups.index(point);
+            return new Chosen(index, PointPlan.ordered(index), older, origin.isPresent());
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            throw StoreAdmission.refusal(
+                    "the recovery point of %s cannot be used. %s: %s"
+                            .formatted(
+                                    point.time(),
+                                    older.isEmpty()
+                                            ? "There is no older one"
+                                            : "Try the one before it with --at "
+                                                    + older.get(0).time(),
+                                    e.getMessage()));
+        }
+    }
+
+    private List<BackupPoint> candidates(Series series) throws Series.ChoiceException {
+        List<BackupPoint> points =
+                series.upTo(time()).stream()
+                        .dropWhile(
+                                point ->
+                                        request.getNumber() != 0
+                                                && point.number() != request.getNumber())
+                        .toList();
+        if (points.isEmpty()) {
+            throw new Series.ChoiceException(
+                    "the cluster %s no longer has the recovery point %d"
+                            .formatted(series.clusterId(), request.getNumber()));
+        }
+        return points;
+    }
+
+    private Chosen ofTopic() throws StoreException, Series.ChoiceException {
+        Backups kept = image.tiers().backups();
+        Optional<TopicImage> present = image.topic(request.getTopic());
+        if (present.isPresent()) {
+            BackupIndex index =
+                    backups.index(
+                            kept.unfilledOf(present.get().topic().topicId()).values().stream()
+                                    .findFirst()
+                                    .orElseThrow(
+                                            () ->
+                                                    StatusTranslator.toException(
+                                                            LogFailure.of(
+                                                                            LogError.TOPIC_EXISTS,
+                                                                            "topic '%s' exists, so it cannot be restored. To go back to its former records, delete it, and choose the time with --at"
+                                                                                    .formatted(
+                                                                                            request
+                                                                                                    .getTopic()))
+                                                                    .inField("topic")))
+                                    .source());
+            return new Chosen(index, wanted(index), List.of(), true);
+        }
+        if (kept.points().isEmpty()) {
+            throw StoreAdmission.refusal("this cluster has no recovery point");
+        }
+        List<BackupPoint> points =
+                candidates(
+                        new Series(
+                                clusterId,
+                                kept.points().descendingMap().values().stream()
+                                        .map(BackupChange.Kept::point)
+                                        .toList(),
+                                List.of()));
+        for (int i = 0; i < points.size(); i++) {
+            BackupIndex index =
+                    backups.intactIndex(points.get(i)).orElse(BackupIndex.getDefaultInstance());
+            if (wanted(index).stream().anyMatch(PointPlan::isExcluded)) {
+                throw StoreAdmission.refusal(
+                        "topic '%s' had backup.enable=false, so the recovery point of %s lacks its records"
+                                .formatted(request.getTopic(), points.get(i).time()));
+            }
+            if (!wanted(index).isEmpty()) {
+                return new Chosen(
+                        index, wanted(index), points.subList(i + 1, points.size()), false);
+            }
+        }
+        throw StoreAdmission.refusal(
+                "no recovery point from %s to %s has a topic '%s'"
+                        .formatted(
+                                points.get(points.size() - 1).time(),
+                                points.get(0).time(),
+                                request.getTopic()));
+    }
+
+    private List<BackupTopic> wanted(BackupIndex index) {
+        return index.getTopicsList().stream()
+                .filter(topic -> !isOfTopic() || topic.getName().equals(request.getTopic()))
+                .toList();
+    }
+
+    /**
+     * Completes with the offsets that the restore gives up. Refuses it if they were not accepted.
+     */
+    CompletableFuture<List<Hole>> holes(Chosen chosen) {
+        boolean exists = chosen.isResumed && !image.tiers().backups().isCreating();
+        if (exists && !request.getAcceptLoss()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        return Lanes.call(
+                        chosen.point().clusterId(),
+                        id -> PointCheck.after(backups, id, threads, downloads),
+                        threads)
+                .thenCompose(
+                        check ->
+                                (exists
+                                                ? check.holes(unfilled(chosen), any -> true)
+                                                : check.holes(chosen.topics, any -> false))
+                                        .thenCompose(
+                                                holes ->
+                                                        holes.isEmpty() || request.getAcceptLoss()
+                                                                ? CompletableFuture.completedFuture(
+                                                                        holes)
+                                                                : refuse(chosen, holes, check)));
+    }
+
+    /**
+     * Returns the topics with only the pieces that brokers still fetch. Damage there needs a
+     * download to be found.
+     */
+    private List<BackupTopic> unfilled(Chosen chosen) {
+        List<BackupTopic> topics = new ArrayList<>();
+        for (BackupTopic stored : chosen.topics) {
+            Map<Integer, Unfilled> ranges =
+                    image.topic(stored.getName())
+                            .<Map<Integer, Unfilled>>map(
+                                    topic ->
+                                            image.tiers()
+                                                    .backups()
+                                                    .unfilledOf(topic.topic().topicId()))
+                            .orElse(Map.of());
+            BackupTopic.Builder topic = stored.toBuilder();
+            for (int number = 0; number < stored.getPartitionsCount(); number++) {
+                topic.getPartitionsBuilder(number).clearTier();
+                if (!ranges.containsKey(number)) {
+                    topic.getPartitionsBuilder(number).clearLog();
+                }
+            }
+            topics.add(topic.build());
+        }
+        return topics;
+    }
+
+    private CompletableFuture<List<Hole>> refuse(
+            Chosen chosen, List<Hole> holes, PointCheck check) {
+        return firstWhole(chosen.older.stream().limit(MAX_CANDIDATES).iterator(), check)
+                .thenApply(
+                        whole -> {
+                            // The advice comes first, because long messages are shortened.
+                            throw StoreAdmission.refusal(
+                                    "the recovery point of %s lacks records. Put the objects back, or give them up with --accept-loss%s. It lacks %s%s"
+                                            .formatted(
+                                                    chosen.point().time(),
+                                                    whole.map(
+                                                                    point ->
+                                                                            ", or restore the newest whole point with --at "
+                                                                                    + point.time())
+                                                            .orElse(""),
+                                                    holes.get(0),
+                                                    holes.size() == 1
+                                                            ? ""
+                                                            : ", and %d more ranges, which 'taffrail backup verify' shows"
+                                                                    .formatted(holes.size() - 1)));
+                        });
+    }
+
+    private CompletableFuture<Optional<BackupPoint>> firstWhole(
+            Iterator<BackupPoint> points, PointCheck check) {
+        if (!points.hasNext()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        BackupPoint point = points.next();
+        return Lanes.call(point, backups::intactIndex, threads)
+                .thenApply(index -> index.map(this::wanted).orElse(List.of()))
+                .thenCompose(
+                        topics ->
+                                check.holes(topics, any -> false)
+                                        .thenApply(holes -> holes.isEmpty() && !topics.isEmpty()))
+                .thenCompose(
+                        isWhole ->
+                                isWhole
+                                        ? CompletableFuture.completedFuture(Optional.of(point))
+                                        : firstWhole(points, check));
+    }
+
+    /**
+     * Returns the newest point with another topic of the wanted name, which a client may have
+     * replaced by creating it anew. Blocks.
+     */
+    Optional<BackupPoint> namesake(Chosen chosen) throws StoreException {
+        if (!isOfTopic()) {
+            return Optional.empty();
+        }
+        ByteString own = chosen.topics.get(0).getTopicId();
+        // The points that have the chosen topic follow each other.
+        int low = 0;
+        for (int high = chosen.older.size(); low < high; ) {
+            int middle = (low + high) / 2;
+            if (idIn(chosen.older.get(middle)).equals(Optional.of(own))) {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        for (BackupPoint point :
+                chosen.older.subList(low, Math.min(chosen.older.size(), low + MAX_CANDIDATES))) {
+            if (idIn(point).filter(id -> !id.equals(own)).isPresent()) {
+                return Optional.of(point);
+            }
+        }
+        return Optional.empty();
+    }
+
+    private Optional<ByteString> idIn(BackupPoint point) throws StoreException {
+        return backups.intactIndex(point)
+                .flatMap(index -> wanted(index).stream().findFirst())
+                .map(BackupTopic::getTopicId);
+    }
+
+    /** Completes with the names of the topics whose tiers have records that the point lacks. */
+    CompletableFuture<List<String>> withLaterUploads(Chosen chosen) {
+        List<PointCheck.Part> parts =
+                PointCheck.Part.of(chosen.topics).stream()
+                        .filter(part -> part.topic().hasPlace() && !chosen.isResumed)
+                        .toList();
+        return Lanes.map(
+                        parts,
+                        part ->
+                                hasLaterUploads(part)
+                                        ? List.of(part.topic().getName())
+                                        : List.<String>of(),
+                        threads)
+                .thenApply(names -> names.stream().flatMap(List::stream).distinct().toList());
+    }
+
+    private boolean hasLaterUploads(PointCheck.Part part) throws StoreException {
+        try {
+            return new PartitionObjects(backups.store(), part.number())
+                    .highestManifest(
+                            List.of(TierTranslator.toModel(part.topic().getPlace()).tierId()))
+                    .filter(
+                            manifest ->
+                                    manifest.getEnd().getOffset()
+                                            > part.stored().getLog().getEndOffset())
+                    .isPresent();
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            return false; // the point does not need that manifest
+        }
+    }
+}

@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.internal.v1.BackupPiece;
+import io.taffrail.api.internal.v1.BackupTopic;
+import io.taffrail.api.internal.v1.PointPartition;
+import io.taffrail.api.internal.v1.PointRestoreMode;
+import io.taffrail.api.internal.v1.PointTopic;
+import io.taffrail.api.v1.AlterAccessRequest;
+import io.taffrail.api.v1.RestoreClusterResponse;
+import io.taffrail.api.v1.TopicOfPoint;
+import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.config.TopicSetting;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** What an operator learns about a restore before it changes anything. Pure. */
+final class PointDescription {
+    private static final int NAMED_LOSSES = 100;
+    private static final int NAMED_TOPICS = 5;
+
+    /** A point is old for a topic once this part of its retention has passed. */
+    private static final int RETENTION_PARTS = 10;
+
+    private PointDescription() {}
+
+    static RestoreClusterResponse.Builder of(PointPlan plan, long nowMs) {
+        RestoreClusterResponse.Builder response =
+                RestoreClusterResponse.newBuilder()
+                        .setPoint(BackupTranslator.describe(plan.point()));
+        List<PointTopic> created = plan.created();
+        List<String> fewer = new ArrayList<>();
+        List<String> expiring = new ArrayList<>();
+        for (int i = 0; i < created.size(); i++) {
+            BackupTopic stored = plan.topics().get(i);
+            response.addTopics(topic(stored, created.get(i)));
+            if (created.get(i).getReplicationFactor() < stored.getReplicationFactor()) {
+                fewer.add(stored.getName());
+            }
+            if (!PointPlan.isExcluded(stored)
+                    && expires(
+                            created.get(i).getConfigsMap(),
+                            plan.defaults(),
+                            nowMs - plan.point().timeMs())) {
+                expiring.add(stored.getName());
+            }
+        }
+        if (plan.mode() != PointRestoreMode.POINT_RESTORE_MODE_UNDELETE) {
+            AlterAccessRequest access = plan.index().getAccess();
+            response.setUserCount(access.getUsersCount())
+                    .setRuleCount(AccessTranslator.toModel(access).size() - access.getUsersCount());
+        }
+        if (plan.mode() == PointRestoreMode.POINT_RESTORE_MODE_UNDELETE
+                && plan.topics().get(0).getPartitionsList().stream()
+                        .anyMatch(each -> each.getLog().getHasOpenTransaction())) {
+            response.addWarnings(
+                    "transactions were open in this topic at that time. They will be aborted here, even if they were committed in other partitions");
+        }
+        plan.holes().stream()
+                .limit(NAMED_LOSSES)
+                .forEach(
+                        hole -> response.addLosses(hole + ". The partition will begin after them"));
+        if (!fewer.isEmpty()) {
+            response.addWarnings(
+                    "this cluster has only %d live %s, so %s will have fewer replicas than before"
+                            .formatted(
+                                    plan.brokers(),
+                                    plan.brokers() == 1 ? "broker" : "brokers",
+                                    named(fewer)));
+        }
+        if (!expiring.isEmpty()) {
+            response.addWarnings(
+                    "retention counts from the time of each record, so it will soon delete many records of %s. To keep them, give --without-retention"
+                            .formatted(named(expiring)));
+        }
+        return response;
+    }
+
+    private static boolean expires(Map<String, String> own, TopicDefaults defaults, long ageMs) {
+        long retentionMs = Long.parseLong(defaults.effective(own, TopicSetting.RETENTION_MS));
+        return defaults.effective(own, TopicSetting.CLEANUP_POLICY).contains("delete")
+                && retentionMs >= 0
+                && ageMs > retentionMs / RETENTION_PARTS;
+    }
+
+    private static TopicOfPoint topic(BackupTopic stored, PointTopic created) {
+        TopicOfPoint.Builder topic =
+                TopicOfPoint.newBuilder()
+                        .setTopic(created.getName())
+                        .setReplicationFactor(created.getReplicationFactor())
+                        .setExcluded(PointPlan.isExcluded(stored));
+        for (int number = 0; number < created.getPartitionsCount(); number++) {
+            PointPartition partition = created.getPartitions(number);
+            topic.addStartOffsets(
+                            created.hasPlace()
+                                    ? partition.getTierStartOffset()
+                                    : partition.getStartOffset())
+                    .addEndOffsets(partition.getEndOffset());
+            topic.setFetchedBytes(
+                    topic.getFetchedBytes()
+                            + stored.getPartitions(number).getLog().getPiecesList().stream()
+                                    .filter(
+                                            piece ->
+                                                    piece.getEndOffset()
+                                                            > partition.getStartOffset())
+                                    .mapToLong(BackupPiece::getBytes)
+                                    .sum());
+        }
+        return topic.build();
+    }
+
+    /** Returns the first names, and the number of the others. */
+    static String named(List<String> topics) {
+        return String.join(", ", topics.subList(0, Math.min(NAMED_TOPICS, topics.size())))
+                + (topics.size() > NAMED_TOPICS
+                        ? " and " + (topics.size() - NAMED_TOPICS) + " more"
+                        : "");
+    }
+}

@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin;
+
+import com.google.common.collect.Lists;
+import io.grpc.Context;
+import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.TierTranslator;
+import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.AdministerResponse;
+import io.taffrail.api.internal.v1.PointRestore;
+import io.taffrail.api.internal.v1.PointRestoreMode;
+import io.taffrail.api.internal.v1.TakePointRequest;
+import io.taffrail.api.internal.v1.TierCommand;
+import io.taffrail.api.v1.CreateRecoveryPointRequest;
+import io.taffrail.api.v1.CreateRecoveryPointResponse;
+import io.taffrail.api.v1.ListRecoveryPointsRequest;
+import io.taffrail.api.v1.ListRecoveryPointsResponse;
+import io.taffrail.api.v1.RestoreClusterRequest;
+import io.taffrail.api.v1.RestoreClusterResponse;
+import io.taffrail.broker.connection.InvalidArgument;
+import io.taffrail.broker.metadata.ActiveController;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.LowFeatureLevel;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.UserChange;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.PointCheck.Hole;
+import io.taffrail.tier.backup.Series;
+import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.bucket.StoreMarker;
+import io.taffrail.tier.store.RetryingStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Methods of AdminService that list, take and restore recovery points (B10 to B16). Thread-safe.
+ */
+final class RecoveryPointMethods {
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryPointMethods.class);
+    private static final Duration AT_MOST = Duration.ofDays(1);
+    private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(60);
+    private static final int ACCESS_BATCH = 1_000;
+
+    private final ClusterView view;
+    private final ActiveController controller;
+    private final StoreAdmission admission;
+    private final TierAccess access;
+    private final BackupAccess backups;
+    private final AccessMethods rules;
+    private final TopicDefaults defaults;
+    private final BackupStore store;
+
+    /** Each restore holds an index and its listing in memory. */
+    private final AtomicBoolean isRestoring = new AtomicBoolean();
+
+    RecoveryPointMethods(
+            ClusterView view,
+            ActiveController controller,
+            TierAccess access,
+            BackupAccess backups,
+            AccessMethods rules,
+            TopicDefaults defaults) {
+        this.view = view;
+        this.controller = controller;
+        this.admission = new StoreAdmission(view, controller, access);
+        this.access = access;
+        this.backups = backups;
+        this.rules = rules;
+        this.defaults = defaults;
+        this.store =
+                new BackupStore(
+                        RetryingStore.withBackoff(access.store()),
+                        backups.memory().maxBackupIndexBytes());
+    }
+
+    CompletableFuture<ListRecoveryPointsResponse> list(ListRecoveryPointsRequest request) {
+        return admission
+                .within(
+                        Lanes.call(store, BackupStore::allSeries, access.threads()),
+                        CallDeadline.remaining(COMMAND_AT_MOST))
+                .thenApply(Series::describe);
+    }
+
+    CompletableFuture<CreateRecoveryPointResponse> create(CreateRecoveryPointRequest request) {
+        requireLevel();
+        return backups.takePoint()
+                .apply(
+                        TakePointRequest.newBuilder()
+                                .setFull(request.getFull())
+                                .setNewStore(request.getNewStore())
+                                .build(),
+                        CallDeadline.remaining(AT_MOST))
+                .thenApply(
+                        point ->
+                                CreateRecoveryPointResponse.newBuilder()
+                                        .setPoint(BackupTranslator.describe(point))
+                                        .build());
+    }
+
+    private void requireLevel() {
+        LowFeatureLevel.refusal(view.image(), FeatureLevel.BACKUPS, "backups")
+                .ifPresent(
+                        refusal -> {
+                            throw StatusTranslator.toException(refusal);
+                        });
+    }
+
+    CompletableFuture<RestoreClusterResponse> restore(RestoreClusterRequest request) {
+        check(request);
+        requireLevel();
+        if (!isRestoring.compareAndSet(false, true)) {
+            throw StatusTranslator.toException(
+                    LogFailure.of(LogError.OVERLOADED, "this broker is busy with another restore"));
+        }
+        Restore restore = new Restore(request, Context.current());
+        return admission.within(
+                rules.confirmRights(CallRights.current(), COMMAND_AT_MOST)
+                        .thenCompose(allowed -> view.confirmed(COMMAND_AT_MOST))
+                        .thenCompose(restore::run)
+                        .whenComplete((done, thrown) -> isRestoring.set(false)),
+                CallDeadline.remaining(AT_MOST));
+    }
+
+    private static void check(RestoreClusterRequest request) {
+        if (!request.getClusterId().isEmpty() && TierId.parse(request.getClusterId()).isEmpty()) {
+            throw InvalidArgument.of(
+                    "cluster_id",
+                    "must be the id of a cluster, as 'taffrail backup list' shows it");
+        }
+        if (request.getTime().getSeconds() < 0
+                || request.getTime().getSeconds() > Instant.MAX.getEpochSecond()) {
+            throw InvalidArgument.of("time", "must be a time from 1970 on");
+        }
+        if (request.getForce() && !request.getTakeOver()) {
+            throw InvalidArgument.of("force", "needs take_over");
+        }
+        if (!request.getTopic().isEmpty()
+                && (request.getTakeOver() || !request.getClusterId().isEmpty())) {
+            throw InvalidArgument.of(
+                    "topic",
+                    "comes from the recovery points of this cluster, so it excludes take_over and cluster_id");
+        }
+        if (TopicEntry.isInternal(request.getTopic())) {
+            throw InvalidArgument.of("topic", TopicEntry.RESERVED_NAMES);
+        }
+    }
+
+    /** One call. Each step begins when the one before it has ended. */
+    private final class Restore {
+        private final RestoreClusterRequest request;
+        private final Context call;
+        private final UUID clusterId = UUID.fromString(view.clusterId());
+        private MetadataImage image;
+        private PointPlan plan;
+        private RestoreClusterResponse.Builder response;
+
+        Restore(RestoreClusterRequest request, Context call) {
+            this.request = request;
+            this.call = call;
+        }
+
+        CompletableFuture<RestoreClusterResponse> run(Optional<MetadataImage> confirmed) {
+            image =
+                    confirmed.orElseThrow(
+                            () ->
+                                    StatusTranslator.toException(
+                                            LogFailure.of(
+                                                    LogError.LEADER_UNKNOWN,
+                                                    "no controller answers this broker")));
+            PointChoice choice =
+                    new PointChoice(
+                            store,
+                            access.threads(),
+                            (int)
+                                    Math.max(
+                                            1,
+                                            backups.memory().backupBytes()
+                                                    / BackupStore.OBJECT_BYTES),
+                            image,
+                            clusterId,
+                            request);
+            return Lanes.call(choice, PointChoice::choose, access.threads())
+                    .thenCompose(
+                            chosen ->
+                                    send(planOf(chosen, List.of()).emptyStep().build(), true)
+                                            .thenCompose(allowed -> choice.holes(chosen))
+                                            .thenCompose(holes -> describe(chosen, holes, choice)))
+                    .thenCompose(described -> validate())
+                    .thenCompose(
+                            valid ->
+                                    request.getValidateOnly()
+                                            ? CompletableFuture.completedFuture(null)
+                                            : execute())
+                    .thenApply(done -> response.build());
+        }
+
+        private PointPlan planOf(PointChoice.Chosen chosen, List<Hole> holes) {
+            boolean isOfTopic = !request.getTopic().isEmpty();
+            PointRestoreMode mode =
+                    isOfTopic
+                            ? PointRestoreMode.POINT_RESTORE_MODE_UNDELETE
+                            : request.getTakeOver()
+                                    ? PointRestoreMode.POINT_RESTORE_MODE_TAKE_OVER
+                                    : PointRestoreMode.POINT_RESTORE_MODE_REHEARSAL;
+            int brokers =
+                    (int)
+                            image.brokers().stream()
+                                    .filter(broker -> broker.active() && !broker.decommissioning())
+                                    .count();
+            // A topic can be deleted and restored many times, and needs a new id each time.
+            String seed = (isOfTopic ? access.ids().get() : clusterId).toString();
+            return new PointPlan(
+                    chosen.index(),
+                    chosen.topics(),
+                    mode,
+                    seed,
+                    Math.max(1, brokers),
+                    defaults,
+                    request.getWithoutRetention(),
+                    holes);
+        }
+
+        private CompletableFuture<Void> describe(
+                PointChoice.Chosen chosen, List<Hole> holes, PointChoice choice) {
+            plan = planOf(chosen, holes);
+            response =
+                    PointDescription.of(plan, access.clock().wallMs())
+                            .setResumed(chosen.isResumed());
+            if (request.getTakeOver() && !backups.isScheduled()) {
+                response.addWarnings(
+                        "this cluster takes no backups, and deletes the former ones after backup.retention.ms. Set backup.interval.ms on all brokers");
+            }
+            return Lanes.call(chosen, choice::namesake, access.threads())
+                    .thenAccept(
+                            older ->
+                                    older.ifPresent(
+                                            point ->
+                                                    response.addWarnings(
+                                                            "an earlier topic had this name. To restore that one instead, give --at "
+                                                                    + point.time())))
+                    .thenCompose(searched -> choice.withLaterUploads(chosen))
+                    .thenAccept(
+                            topics -> {
+                                if (!topics.isEmpty()) {
+                                    response.addWarnings(
+                                            "the store has later records of %s, which the restore leaves out. To read them, run 'taffrail topic restore' in another cluster"
+                                                    .formatted(PointDescription.named(topics)));
+                                }
+                            });
+        }
+
+        /** Returns the steps. A topic that an earlier call has created keeps its random id. */
+        private List<PointRestore> steps() {
+            List<PointRestore> steps = plan.steps();
+            return image.topic(request.getTopic())
+                    .map(
+                            present -> {
+                                PointRestore.Builder step = steps.get(0).toBuilder();
+                                step.getTopicsBuilder(0)
+                                        .setTopicId(
+                                                TopicIdTranslator.toProto(
+                                                        present.topic().topicId()));
+                                return List.of(step.build());
+                            })
+                    .orElse(steps);
+        }
+
+        /** Lets the controllers and the store refuse before anything has changed. */
+        private CompletableFuture<?> validate() {
+            UUID storeId = TierTranslator.toUuid(plan.index().getStoreId());
+            CompletableFuture<?> checked =
+                    inTurn(steps(), step -> send(step, true))
+                            .thenCompose(
+                                    valid ->
+                                            Lanes.call(
+                                                    storeId,
+                                                    id -> {
+                                                        StoreMarker.require(store.store(), id);
+                                                        return id;
+                                                    },
+                                                    access.threads()));
+            if (!request.getTakeOver()) {
+                return checked;
+            }
+            return checked.thenCompose(
+                            valid -> Lanes.call(takeOver(), PointTakeOver::check, access.threads()))
+                    .thenAccept(rival -> rival.ifPresent(response::addWarnings));
+        }
+
+        private PointTakeOver takeOver() {
+            return new PointTakeOver(store, clusterId, plan, request.getForce());
+        }
+
+        private CompletableFuture<Void> execute() {
+            if (call.isCancelled()) {
+                throw StoreAdmission.refusal("the restore has not begun in time");
+            }
+            LOG.info(
+                    "restoring {} from the recovery point of {} of the cluster {}",
+                    request.getTopic().isEmpty()
+                            ? "the cluster"
+                            : "the topic " + request.getTopic(),
+                    plan.point().time(),
+                    plan.point().clusterId());
+            plan.holes().forEach(hole -> LOG.warn("the restore gives up {}", hole));
+            CompletableFuture<?> begun =
+                    request.getTakeOver()
+                            ? Lanes.call(takeOver(), PointTakeOver::claim, access.threads())
+                            : CompletableFuture.completedFuture(null);
+            return begun.thenCompose(claimed -> send(plan.emptyStep().build(), false))
+                    .thenCompose(
+                            locked ->
+                                    inTurn(
+                                            accessBatches(),
+                                            change -> rules.restore(change, COMMAND_AT_MOST)))
+                    .thenCompose(secured -> inTurn(steps(), step -> send(step, false)));
+        }
+
+        /**
+         * Returns nothing once all topics exist, because a rule may have been removed on purpose
+         * since.
+         */
+        private List<AccessChange> accessBatches() {
+            if (!view.image().tiers().backups().isCreating()) {
+                return List.of();
+            }
+            AccessChange all = AccessTranslator.toModel(plan.index().getAccess());
+            // The operator who restores may have a user of the same name, and must not be locked
+            // out.
+            List<UserChange> users =
+                    all.users().stream()
+                            .filter(user -> view.image().access().user(user.name()).isEmpty())
+                            .toList();
+            List<AccessChange> batches = new ArrayList<>();
+            Lists.partition(all.added(), ACCESS_BATCH)
+                    .forEach(part -> batches.add(new AccessChange(part, List.of(), List.of())));
+            Lists.partition(all.quotas(), ACCESS_BATCH)
+                    .forEach(part -> batches.add(new AccessChange(List.of(), List.of(), part)));
+            Lists.partition(all.addedAcls(), ACCESS_BATCH)
+                    .forEach(part -> batches.add(AccessChange.ofAcls(part, List.of())));
+            Lists.partition(users, ACCESS_BATCH)
+                    .forEach(part -> batches.add(AccessChange.add().withUsers(part)));
+            return batches;
+        }
+    }
+
+    private CompletableFuture<AdministerResponse> send(PointRestore step, boolean validateOnly) {
+        return controller.administer(
+                StoreAdmission.request(
+                        TierCommand.newBuilder().setRestorePoint(step), validateOnly),
+                COMMAND_AT_MOST);
+    }
+
+    private static <T> CompletableFuture<Void> inTurn(
+            List<T> items, Function<T, CompletableFuture<?>> action) {
+        CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
+        for (T item : items) {
+            last = last.thenCompose(before -> action.apply(item).thenAccept(done -> {}));
+        }
+        return last;
+    }
+}

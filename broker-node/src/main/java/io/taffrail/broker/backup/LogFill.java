@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.backup;
+
+import io.taffrail.api.internal.v1.BackupPiece;
+import io.taffrail.broker.tier.BrokerTiers;
+import io.taffrail.logstore.FollowerAppendResult;
+import io.taffrail.logstore.LogExport;
+import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.RestartPoint;
+import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.tier.Unfilled;
+import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.store.StoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Way of one log to the end that it had in a recovery point (B13). For one thread at a time. */
+final class LogFill {
+    private final PartitionLog log;
+    private final Unfilled range;
+    private final PointCheck.Part part;
+
+    LogFill(PartitionLog log, Unfilled range, PointCheck.Part part) {
+        this.log = log;
+        this.range = range;
+        this.part = part;
+    }
+
+    /** Returns the piece with the first offset that the log lacks, or empty if it lacks none. */
+    Optional<BackupPiece> nextPiece() {
+        long needed = neededOffset();
+        return part.stored().getLog().getPiecesList().stream()
+                .filter(piece -> piece.getEndOffset() > needed)
+                .findFirst();
+    }
+
+    private long neededOffset() {
+        return Math.max(log.logEndOffset(), range.startOffset());
+    }
+
+    /** Entries to append, and where an empty log must begin for them. */
+    record Fetched(ByteBuffer entries, Optional<RestartPoint> restart) {}
+
+    /** Downloads what the next step needs. Blocks. */
+    Fetched fetch(BrokerTiers tiers) throws IOException {
+        Optional<BackupPiece> piece = nextPiece();
+        ByteBuffer entries =
+                piece.isEmpty()
+                        ? ByteBuffer.allocate(0)
+                        : from(
+                                neededOffset(),
+                                tiers.backupStore()
+                                        .entries(range.source().clusterId(), piece.get()));
+        if (log.logEndOffset() >= range.startOffset()) {
+            return new Fetched(entries, Optional.empty());
+        }
+        long offset =
+                entries.hasRemaining()
+                        ? Math.min(range.startOffset(), RecordBatchLayout.baseOffset(entries, 0))
+                        : range.startOffset();
+        return new Fetched(
+                entries,
+                Optional.of(
+                        offset == part.tier().uploadedEndOffset()
+                                ? tiers.restartPoint(log.partition(), part.tier())
+                                : LogExport.withoutProducers(offset)));
+    }
+
+    private static ByteBuffer from(long offset, ByteBuffer entries) {
+        int at = 0;
+        while (RecordBatchLayout.endOffset(entries, at) <= offset) {
+            at += RecordBatchLayout.entryBytes(entries, at);
+        }
+        return entries.slice(at, entries.limit() - at);
+    }
+
+    /** Appends. Returns whether the log is whole now. Blocks. */
+    boolean write(Fetched fetched) throws IOException {
+        if (fetched.restart.isPresent()) {
+            log.restartAt(fetched.restart.get());
+        }
+        if (fetched.entries.hasRemaining()) {
+            FollowerAppendResult result =
+                    log.appendAsFollower(fetched.entries, log.logEndOffset(), OptionalInt.empty());
+            if (result instanceof FollowerAppendResult.DiskFull full) {
+                throw new IOException(full.message());
+            }
+            if (!(result instanceof FollowerAppendResult.Appended)) {
+                throw damaged(
+                        "has entries that do not continue offset "
+                                + log.logEndOffset()
+                                + ": "
+                                + result);
+            }
+        } else if (log.logEndOffset() < range.endOffset()) {
+            throw damaged("lacks the offsets from " + log.logEndOffset());
+        }
+        if (log.logEndOffset() < range.endOffset()) {
+            return false;
+        }
+        // No further, because the high watermark tells the leader when enough replicas are whole.
+        log.advanceHighWatermark(range.startOffset());
+        log.advanceLogStart(range.startOffset());
+        return true;
+    }
+
+    private static StoreException damaged(String problem) {
+        return new StoreException(StoreException.Kind.DAMAGED, "the recovery point " + problem);
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.config;
+
+import io.taffrail.broker.backup.BackupSettings;
+import io.taffrail.model.tier.Backups;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/** Part of the {@link ConfigTable} about backups, with its conflicts. */
+final class BackupKeys {
+    private static final ConfigKey<Optional<Duration>> INTERVAL =
+            new ConfigKey<>(
+                    "backup.interval.ms",
+                    ValueType.orEmpty(ValueType.millis(Duration.ofSeconds(1), Duration.ofDays(30))),
+                    "",
+                    "Time between two [backups](../operate/backup.md) of the whole cluster in `tier.store`, such as `5m`. Give all brokers the same. Empty: no backups.");
+
+    private static final ConfigKey<Duration> RETENTION =
+            new ConfigKey<>(
+                    "backup.retention.ms",
+                    ValueType.millis(Duration.ofSeconds(1), Duration.ofDays(3_650)),
+                    "86400000",
+                    "Time for which a recovery point is kept, with the deleted records that it has. While backups are on, the newest one is always kept.");
+
+    static final ConfigSection SECTION = new ConfigSection("Backups", List.of(INTERVAL, RETENTION));
+
+    private BackupKeys() {}
+
+    static void findConflicts(ConfigValues values, List<String> problems) {
+        if (!values.sound(INTERVAL, RETENTION, TierKeys.STORE) || values.get(INTERVAL).isEmpty()) {
+            return;
+        }
+        if (values.get(TierKeys.STORE).isEmpty()) {
+            problems.add(
+                    values.describe(INTERVAL)
+                            + ", but tier.store is not set, so the backups would be lost with data.dir: set it to s3://bucket/prefix, or to a directory on another disk");
+        }
+        if (values.get(RETENTION).dividedBy(values.get(INTERVAL).get()) > Backups.MAX_POINTS) {
+            problems.add(
+                    "%s and %s, but a cluster keeps at most %d recovery points: raise the interval, or lower the retention"
+                            .formatted(
+                                    values.describe(INTERVAL),
+                                    values.describe(RETENTION),
+                                    Backups.MAX_POINTS));
+        }
+    }
+
+    static BackupSettings assemble(ConfigValues values) {
+        return new BackupSettings(values.get(INTERVAL), values.get(RETENTION));
+    }
+}

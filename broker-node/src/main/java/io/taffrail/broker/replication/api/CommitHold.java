@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication.api;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Short stop of all high watermarks of a broker, which gives a recovery point its instant (B2).
+ * Appends and replication go on, but no client or follower learns of a new commit. Thread-safe.
+ *
+ * <p>For example, a client reads offset 7 of one partition, and then writes its result to another.
+ * If all brokers hold at one instant, no note has the result without offset 7. If each noted its
+ * high watermarks in its own time, that could happen.
+ */
+public final class CommitHold {
+    private volatile boolean isOn;
+    private List<Runnable> deferred = new ArrayList<>(); // guarded by this
+
+    public void begin() {
+        isOn = true;
+    }
+
+    /** Returns whether a commit must wait. Then {@code resume} runs at the end of the hold. */
+    public boolean defers(Runnable resume) {
+        if (!isOn) {
+            return false;
+        }
+        synchronized (this) {
+            return isOn && deferred.add(resume);
+        }
+    }
+
+    /** Ends the hold. Returns whether it had lasted until now. */
+    public boolean end() {
+        List<Runnable> due;
+        boolean lasted;
+        synchronized (this) {
+            lasted = isOn;
+            isOn = false;
+            due = deferred;
+            deferred = new ArrayList<>();
+        }
+        due.forEach(Runnable::run);
+        return lasted;
+    }
+}

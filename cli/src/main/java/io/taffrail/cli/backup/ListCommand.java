@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.backup;
+
+import com.google.common.collect.Lists;
+import io.taffrail.api.v1.ClusterBackups;
+import io.taffrail.api.v1.ListRecoveryPointsResponse;
+import io.taffrail.api.v1.RecoveryPoint;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.JsonLines;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.tier.BucketOptions;
+import io.taffrail.cli.tier.StoreReader;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.Series;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail backup list}. */
+@Command(
+        name = "list",
+        description = {
+            "List the recovery points in a store, the oldest first.",
+            "Without LOCATION, it asks the cluster about its own store."
+        })
+final class ListCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Parameters(
+            paramLabel = "LOCATION",
+            arity = "0..1",
+            description = "Read this store without a cluster: a directory, or s3://bucket/prefix.")
+    private String location;
+
+    @Mixin private BucketOptions bucket;
+    @Mixin private OutputOption output;
+
+    ListCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        ListRecoveryPointsResponse all = list();
+        Table table = new Table("TIME", "AGE", "CLUSTER", "TAKEN OVER BY");
+        table.omitIfEmpty("TAKEN OVER BY");
+        for (ClusterBackups cluster : Lists.reverse(all.getClustersList())) {
+            for (RecoveryPoint point : Lists.reverse(cluster.getPointsList())) {
+                table.row(
+                        PointOptions.timeOf(point),
+                        PointOptions.ageOf(point),
+                        cluster.getClusterId(),
+                        cluster.getTakenOverBy());
+                if (output.json()) {
+                    printJson(cluster, point);
+                }
+            }
+        }
+        if (all.getClustersCount() == 0) {
+            streams.err()
+                    .println(
+                            (location == null ? "the cluster's store" : location)
+                                    + " has no recovery points. A cluster takes them if it has topics and backup.interval.ms");
+        } else if (!output.json()) {
+            table.writeTo(streams.out());
+        }
+        return ExitCode.OK;
+    }
+
+    private ListRecoveryPointsResponse list() throws IOException {
+        if (location == null) {
+            bucket.requireNone();
+            try (TaffrailClient client = connection.open(Duration.ofMinutes(1))) {
+                return TaffrailClient.await(RemoteAdmin.of(client.admin()).backups().list());
+            }
+        }
+        try (StoreReader reader = bucket.open(location)) {
+            return Series.describe(reader.readBackups(BackupStore::allSeries));
+        }
+    }
+
+    private void printJson(ClusterBackups cluster, RecoveryPoint point) throws IOException {
+        JsonLines.print(
+                streams.out(),
+                json -> {
+                    PointOptions.write(json, point);
+                    if (!cluster.getTakenOverBy().isEmpty()) {
+                        json.writeStringField("takenOverBy", cluster.getTakenOverBy());
+                    }
+                });
+    }
+}

@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.backup;
+
+import io.taffrail.api.v1.RecoveryPoint;
+import io.taffrail.api.v1.RestoreClusterRequest;
+import io.taffrail.api.v1.RestoreClusterResponse;
+import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.Confirmation;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.cli.topic.TopicName;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
+import io.taffrail.model.LogError;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code taffrail cluster restore}. */
+@Command(
+        name = "restore",
+        description = {
+            "Restore a recovery point in a new cluster that has the former one's tier.store.",
+            "It shows the point, asks, and waits until all partitions work. Without --take-over it is a rehearsal, which never writes to the store. If it is interrupted, repeat it."
+        })
+public final class RestoreCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Spec private CommandSpec spec;
+    @Mixin private PointOptions choice;
+    @Mixin private OutputOption output;
+
+    @Option(
+            names = "--take-over",
+            description =
+                    "Replace the former cluster, which is gone. If it still runs, it stops its backups and uploads.")
+    private boolean takeOver;
+
+    @Option(
+            names = "--topic",
+            paramLabel = "NAME",
+            converter = TopicName.class,
+            description =
+                    "Restore only this deleted topic, in its own cluster, from the newest point that has it.")
+    private String topic;
+
+    @Option(
+            names = "--accept-loss",
+            description =
+                    "Restore although objects are missing or damaged. Their partitions begin after them.")
+    private boolean acceptLoss;
+
+    @Option(
+            names = "--without-retention",
+            description =
+                    "Set retention.ms and retention.bytes of the topics to -1, so that old records stay.")
+    private boolean withoutRetention;
+
+    @Option(names = "--force", description = "Take over although another cluster has done so.")
+    private boolean force;
+
+    @Option(names = "--dry-run", description = "Check and show the restore, but change nothing.")
+    private boolean dryRun;
+
+    @Option(
+            names = {"-y", "--yes"},
+            description = "Do not ask.")
+    private boolean yes;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            converter = Units.Seconds.class,
+            defaultValue = "1h",
+            description =
+                    "Wait at most this long for the check of the store. The fetching of records has no limit. Default: ${DEFAULT-VALUE}.")
+    private int timeoutSeconds;
+
+    public RestoreCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        RestoreClusterRequest request = request();
+        var unused =
+                connection.ask(
+                        admin -> admin.cluster().describe()); // fails soon if there is no cluster
+        Reply<RestoreClusterResponse> plan = send(request.toBuilder().setValidateOnly(true));
+        if (topic != null && !plan.value().getResumed()) {
+            requireNoQueue();
+        }
+        RestoreReport report = new RestoreReport(streams, request, plan.value());
+        if (output.json()) {
+            ProtoJson.print(streams.out(), plan);
+        } else {
+            report.table().writeTo(streams.out());
+        }
+        streams.out().flush();
+        report.explain();
+        if (dryRun) {
+            return ExitCode.OK;
+        }
+        if (!yes) {
+            Confirmation.requireAlways(streams, "Restore?", "--yes");
+        }
+        RecoveryPoint point = plan.value().getPoint();
+        Reply<RestoreClusterResponse> done =
+                send(
+                        request.toBuilder()
+                                .setNumber(point.getNumber())
+                                .setClusterId(topic == null ? point.getClusterId() : ""));
+        done.value().getLossesList().stream()
+                .filter(loss -> !plan.value().getLossesList().contains(loss))
+                .forEach(streams.err()::warn);
+        try (TaffrailClient client = connection.open()) {
+            new RestoreProgress(streams, RemoteAdmin.of(client.admin()).backups()).await();
+        }
+        report.conclude();
+        return ExitCode.OK;
+    }
+
+    /** A queue has lost its positions with its topic, and its workers may still wait. */
+    private void requireNoQueue() throws IOException {
+        try (TaffrailClient client = connection.open()) {
+            List<String> queues =
+                    TaffrailClient.await(client.admin().listQueues()).stream()
+                            .filter(queue -> queue.settings().topic().equals(topic))
+                            .map(QueueDescription::queue)
+                            .toList();
+            if (!queues.isEmpty()) {
+                throw new CommandFailedException(
+                        "all jobs in '%s' would run again, in the queues %s. Delete those queues first. After the restore, create them with the --from that you want"
+                                .formatted(topic, String.join(", ", queues)));
+            }
+        }
+    }
+
+    private RestoreClusterRequest request() {
+        if (force && !takeOver) {
+            throw new ParameterException(spec.commandLine(), "--force needs --take-over");
+        }
+        if (topic != null && (takeOver || choice.from().isPresent())) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--topic uses the points of this cluster, so it excludes --take-over and --from");
+        }
+        RestoreClusterRequest.Builder request =
+                RestoreClusterRequest.newBuilder()
+                        .setTopic(topic == null ? "" : topic)
+                        .setTakeOver(takeOver)
+                        .setForce(force)
+                        .setAcceptLoss(acceptLoss)
+                        .setWithoutRetention(withoutRetention);
+        choice.from().map(UUID::toString).ifPresent(request::setClusterId);
+        choice.at().ifPresent(time -> request.getTimeBuilder().setSeconds(time.getEpochSecond()));
+        return request.build();
+    }
+
+    private Reply<RestoreClusterResponse> send(RestoreClusterRequest.Builder request)
+            throws CommandFailedException {
+        try (TaffrailClient client =
+                connection.open(Duration.ofSeconds(Math.max(1, timeoutSeconds)))) {
+            return TaffrailClient.await(
+                    RemoteAdmin.of(client.admin()).backups().restore(request.build()));
+        } catch (TaffrailException e) {
+            if (e.is(LogError.TOPIC_EXISTS)) {
+                throw new CommandFailedException(
+                        e.getMessage()); // the usual advice is about 'topic create'
+            }
+            throw CommandFailedException.withNote(
+                    e,
+                    request.getValidateOnly()
+                            ? "Nothing was changed"
+                            : "The restore may have begun. Repeat this command to continue it");
+        }
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.api;
+
+import com.google.protobuf.Timestamp;
+import io.taffrail.api.internal.v1.BackupAttempt;
+import io.taffrail.api.internal.v1.BackupDelta;
+import io.taffrail.api.internal.v1.BackupOrigin;
+import io.taffrail.api.internal.v1.BackupPointName;
+import io.taffrail.api.internal.v1.BackupUnfilled;
+import io.taffrail.api.v1.BackupStatus;
+import io.taffrail.api.v1.RecoveryPoint;
+import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.Unfilled;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Translator of backups in the metadata and in the API. Methods that read throw an {@link
+ * IllegalArgumentException} if an id does not have 16 bytes.
+ */
+public final class BackupTranslator {
+    private BackupTranslator() {}
+
+    public static BackupPointName toProto(BackupPoint point) {
+        return BackupPointName.newBuilder()
+                .setClusterId(TierTranslator.toProto(point.clusterId()))
+                .setNumber(point.number())
+                .setTimeMs(point.timeMs())
+                .build();
+    }
+
+    public static BackupPoint toModel(BackupPointName proto) {
+        return new BackupPoint(
+                TierTranslator.toUuid(proto.getClusterId()), proto.getNumber(), proto.getTimeMs());
+    }
+
+    /** Returns a point as clients see it. */
+    public static RecoveryPoint describe(BackupPoint point) {
+        Instant time = Instant.ofEpochMilli(point.timeMs());
+        return RecoveryPoint.newBuilder()
+                .setClusterId(point.clusterId().toString())
+                .setNumber(point.number())
+                .setTime(
+                        Timestamp.newBuilder()
+                                .setSeconds(time.getEpochSecond())
+                                .setNanos(time.getNano()))
+                .build();
+    }
+
+    /** Returns the state for clients, or empty if there is nothing to say. */
+    public static Optional<BackupStatus> describe(Backups backups) {
+        BackupStatus.Builder status =
+                BackupStatus.newBuilder().setRestoringPartitionCount(backups.unfilledCount());
+        backups.newest().map(BackupTranslator::describe).ifPresent(status::setNewest);
+        return Optional.of(status.build())
+                .filter(any -> !any.equals(BackupStatus.getDefaultInstance()));
+    }
+
+    static BackupDelta toProto(BackupChange change) {
+        BackupDelta.Builder proto = BackupDelta.newBuilder();
+        if (change instanceof BackupChange.Attempt attempt) {
+            proto.getAttemptBuilder().setNumber(attempt.number()).setBeganMs(attempt.beganMs());
+            attempt.sinceMs().ifPresent(proto.getAttemptBuilder()::setSinceMs);
+        } else if (change instanceof BackupChange.Kept kept) {
+            proto.getAddedBuilder().setPoint(toProto(kept.point())).setBeganMs(kept.beganMs());
+        } else if (change instanceof BackupChange.ExpiredBelow expired) {
+            proto.setExpiredBelow(expired.number());
+        } else if (change instanceof BackupChange.Origin origin) {
+            proto.getOriginBuilder()
+                    .setPoint(toProto(origin.point()))
+                    .setRehearsal(origin.isRehearsal())
+                    .setReleased(origin.isReleased());
+            origin.createdMs().ifPresent(proto.getOriginBuilder()::setCreatedMs);
+        } else if (change instanceof BackupChange.Filling filling) {
+            BackupUnfilled.Builder unfilled =
+                    proto.getUnfilledBuilder()
+                            .setTopicId(TopicIdTranslator.toProto(filling.topicId()))
+                            .setPartition(filling.partition());
+            filling.unfilled()
+                    .ifPresent(
+                            range ->
+                                    unfilled.setSource(toProto(range.source()))
+                                            .setStartOffset(range.startOffset())
+                                            .setEndOffset(range.endOffset()));
+        }
+        return proto.build();
+    }
+
+    /** Reads a change. Empty if this version does not know its kind. */
+    static Optional<BackupChange> toModel(BackupDelta proto) {
+        return Optional.ofNullable(
+                switch (proto.getChangeCase()) {
+                    case ATTEMPT -> toModel(proto.getAttempt());
+                    case ADDED ->
+                            new BackupChange.Kept(
+                                    toModel(proto.getAdded().getPoint()),
+                                    proto.getAdded().getBeganMs());
+                    case EXPIRED_BELOW -> new BackupChange.ExpiredBelow(proto.getExpiredBelow());
+                    case ORIGIN -> toModel(proto.getOrigin());
+                    case UNFILLED -> toModel(proto.getUnfilled());
+                    case CHANGE_NOT_SET -> null;
+                });
+    }
+
+    private static BackupChange toModel(BackupAttempt proto) {
+        return new BackupChange.Attempt(
+                proto.getNumber(),
+                proto.getBeganMs(),
+                proto.hasSinceMs() ? OptionalLong.of(proto.getSinceMs()) : OptionalLong.empty());
+    }
+
+    private static BackupChange toModel(BackupOrigin proto) {
+        return new BackupChange.Origin(
+                toModel(proto.getPoint()),
+                proto.getRehearsal(),
+                proto.hasCreatedMs() ? OptionalLong.of(proto.getCreatedMs()) : OptionalLong.empty(),
+                proto.getReleased());
+    }
+
+    private static BackupChange toModel(BackupUnfilled proto) {
+        return new BackupChange.Filling(
+                TopicIdTranslator.toModel(proto.getTopicId()),
+                proto.getPartition(),
+                proto.hasSource()
+                        ? Optional.of(
+                                new Unfilled(
+                                        toModel(proto.getSource()),
+                                        proto.getStartOffset(),
+                                        proto.getEndOffset()))
+                        : Optional.empty());
+    }
+}

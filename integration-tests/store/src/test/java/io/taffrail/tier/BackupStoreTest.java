@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.internal.v1.BackupIndex;
+import io.taffrail.api.internal.v1.BackupLog;
+import io.taffrail.api.internal.v1.BackupObjectName;
+import io.taffrail.api.internal.v1.BackupTopic;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.testsupport.SimulatedStore;
+import io.taffrail.tier.backup.BackupKeys;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.BackupSweep;
+import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.backup.Series;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.StoreException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+
+/** Tests the objects of backups in a store that lacks some, and has damaged and foreign ones. */
+class BackupStoreTest {
+    private static final UUID CLUSTER = new UUID(1, 1);
+    private static final UUID OTHER = new UUID(2, 2);
+    private static final BackupKeys KEYS = new BackupKeys(CLUSTER);
+
+    private final SimulatedStore store = new SimulatedStore(new Random(1));
+    private final BackupStore backups = new BackupStore(store, 1 << 20);
+
+    private static BackupObjectName name(long attempt) {
+        return BackupObjectName.newBuilder().setAttempt(attempt).build();
+    }
+
+    /** Stores a point with ten offsets in the object of each of these attempts. */
+    private BackupPoint put(UUID cluster, long number, long... attempts) throws StoreException {
+        BackupLog.Builder log = BackupLog.newBuilder();
+        for (long attempt : attempts) {
+            byte[] bytes = ("entries of " + attempt).getBytes(StandardCharsets.UTF_8);
+            CRC32C checksum = new CRC32C();
+            checksum.update(bytes);
+            store.put(new BackupKeys(cluster).of(name(attempt)), Content.of(bytes));
+            log.addPiecesBuilder()
+                    .setObject(name(attempt))
+                    .setObjectBytes(bytes.length)
+                    .setBytes(bytes.length)
+                    .setCrc32C((int) checksum.getValue())
+                    .setFromOffset(log.getEndOffset())
+                    .setEndOffset(log.getEndOffset() + 10);
+            log.setEndOffset(log.getEndOffset() + 10);
+        }
+        BackupPoint point = new BackupPoint(cluster, number, number * 1_000);
+        BackupIndex.Builder index =
+                BackupIndex.newBuilder().setName(BackupTranslator.toProto(point));
+        index.addTopicsBuilder().setName("t").addPartitionsBuilder().setLog(log);
+        backups.put(index.build());
+        return point;
+    }
+
+    private List<String> holes(BackupPoint point, boolean downloads) throws StoreException {
+        return PointCheck.after(backups, CLUSTER, Runnable::run, 1)
+                .holes(backups.index(point).getTopicsList(), any -> downloads)
+                .join()
+                .stream()
+                .map(Object::toString)
+                .toList();
+    }
+
+    private void requireRefusal(BackupPoint point, StoreException.Kind kind, String text) {
+        assertThatThrownBy(() -> backups.index(point))
+                .hasMessageContaining(text)
+                .isInstanceOfSatisfying(
+                        StoreException.class, e -> assertThat(e.kind()).isEqualTo(kind));
+    }
+
+    @Test
+    void eachFlippedBitOfAnIndexIsFound() throws StoreException {
+        BackupPoint point = put(CLUSTER, 1, 1);
+        String key = BackupKeys.of(point);
+        for (int at = store.getWhole(key, 1 << 20).limit() - 1; at >= 0; at--) {
+            store.flipBit(key, at);
+            requireRefusal(point, StoreException.Kind.DAMAGED, key);
+            store.flipBit(key, at);
+        }
+    }
+
+    @Test
+    void theIndexOfAnotherPointIsRefused() throws StoreException {
+        BackupPoint own = put(CLUSTER, 1, 1);
+        ByteBuffer foreign = store.getWhole(BackupKeys.of(put(OTHER, 1, 1)), 1 << 20);
+        byte[] bytes = new byte[foreign.remaining()];
+        foreign.get(bytes);
+        store.put(BackupKeys.of(own), Content.of(bytes));
+
+        requireRefusal(own, StoreException.Kind.DAMAGED, "is a copy of");
+    }
+
+    @Test
+    void anIndexThatIsTooNewOrTooLargeIsNotTakenForDamaged() throws StoreException {
+        BackupPoint point = put(CLUSTER, 1, 1);
+        assertThatThrownBy(() -> new BackupStore(store, 20).intactIndex(point))
+                .hasMessageContaining("-Xmx");
+
+        backups.put(backups.index(point).toBuilder().setFeatureLevel(FeatureLevel.MAX + 1).build());
+        requireRefusal(point, StoreException.Kind.REFUSED, "upgrade Taffrail");
+    }
+
+    @Test
+    void aCheckNamesTheOffsetsOfEachBadObject() throws StoreException {
+        BackupPoint point = put(CLUSTER, 4, 1, 2, 3, 4);
+        assertThat(holes(point, true)).isEmpty();
+
+        store.delete(KEYS.of(name(1)));
+        store.put(KEYS.of(name(2)), Content.of(new byte[3]));
+        store.flipBit(KEYS.of(name(4)), 5);
+
+        assertThat(holes(point, false)).hasSize(2);
+        assertThat(holes(point, true))
+                .satisfiesExactly(
+                        hole -> assertThat(hole).contains("offsets 0 to 9", "is missing"),
+                        hole -> assertThat(hole).contains("offsets 10 to 19", "has 3 bytes"),
+                        hole -> assertThat(hole).contains("offsets 30 to 39"));
+    }
+
+    @Test
+    void anOutageIsNoHole() throws StoreException {
+        List<BackupTopic> topics = backups.index(put(CLUSTER, 1, 1)).getTopicsList();
+        PointCheck check = PointCheck.after(backups, CLUSTER, Runnable::run, 1);
+        store.down(true);
+
+        assertThat(check.holes(topics, any -> true)).isCompletedExceptionally();
+    }
+
+    @Test
+    void aSweepLeavesWhatKeptPointsNeedAndAllThatIsForeign() throws StoreException {
+        BackupPoint expired = put(CLUSTER, 2, 1, 2);
+        BackupPoint oldest = put(CLUSTER, 3, 1, 3);
+        BackupPoint newest = put(CLUSTER, 5, 1, 4, 5);
+        put(OTHER, 1, 1);
+        store.put(KEYS.folder() + "data/notes.txt", Content.of(new byte[1]));
+        store.delete(KEYS.of(name(4)));
+        Set<String> left = new TreeSet<>(store.keys());
+        left.removeAll(Set.of(BackupKeys.of(expired), KEYS.of(name(2))));
+
+        assertThat(
+                        new BackupSweep(backups, CLUSTER)
+                                .run(oldest, newest, object -> object.getAttempt() <= 3))
+                .hasValue(Set.of(name(4)));
+
+        assertThat(store.keys()).containsExactlyInAnyOrderElementsOf(left);
+    }
+
+    @Test
+    void aSweepDeletesNothingWithoutItsIndexOrAfterATakeOver() throws StoreException {
+        put(CLUSTER, 1, 1);
+        BackupPoint point = put(CLUSTER, 2, 2);
+        BackupSweep sweep = new BackupSweep(backups, CLUSTER);
+        store.flipBit(BackupKeys.of(point), 20);
+        backups.markersOf(CLUSTER).create(OTHER);
+        assertThatThrownBy(() -> sweep.deleteUpTo(2)).hasMessageContaining("--take-over");
+        backups.markersOf(CLUSTER).delete(OTHER);
+
+        assertThat(sweep.run(point, point, any -> true)).isPresent();
+
+        assertThat(store.keys()).hasSize(4);
+    }
+
+    @Test
+    void theChoiceOfAClusterIsNeverGuessed() throws IOException {
+        put(CLUSTER, 1, 1);
+        put(OTHER, 2, 2);
+        assertThatThrownBy(() -> Series.choose(backups.allSeries(), Optional.empty(), "here"))
+                .hasMessageContainingAll("--from", CLUSTER.toString(), OTHER.toString());
+
+        backups.markersOf(OTHER).create(CLUSTER);
+
+        Series chosen = Series.choose(backups.allSeries(), Optional.empty(), "here");
+        assertThat(chosen.clusterId()).isEqualTo(CLUSTER);
+        assertThat(chosen.upTo(Optional.of(Instant.ofEpochSecond(1)))).hasSize(1);
+        assertThatThrownBy(() -> chosen.upTo(Optional.of(Instant.EPOCH)))
+                .hasMessageContaining("its oldest is of");
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+import io.taffrail.model.TopicId;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Change of {@link Backups}. */
+public sealed interface BackupChange {
+    /**
+     * The latest attempt to take a point. Times are those of the active controller.
+     *
+     * @param sinceMs start of the first attempt; empty once backups are off and no point is left
+     */
+    record Attempt(long number, long beganMs, OptionalLong sinceMs) implements BackupChange {}
+
+    /**
+     * Point that was committed.
+     *
+     * @param beganMs start of its attempt, by the clock that also retires tiers
+     */
+    record Kept(BackupPoint point, long beganMs) implements BackupChange {}
+
+    /** Expiry of all points with a lower number. */
+    record ExpiredBelow(long number) implements BackupChange {}
+
+    /**
+     * Restore that a cluster came from.
+     *
+     * @param createdMs time at which the last topic was created; empty before that (B11)
+     * @param isReleased whether the point is no longer kept (B16)
+     */
+    record Origin(
+            BackupPoint point, boolean isRehearsal, OptionalLong createdMs, boolean isReleased)
+            implements BackupChange {}
+
+    /** Records that the replicas of a partition must fetch, or empty if none are left (B13). */
+    record Filling(TopicId topicId, int partition, Optional<Unfilled> unfilled)
+            implements BackupChange {}
+}

@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+import io.taffrail.model.TopicId;
+import io.taffrail.model.tier.BackupChange.Attempt;
+import io.taffrail.model.tier.BackupChange.Kept;
+import io.taffrail.model.tier.BackupChange.Origin;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.function.Consumer;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
+import org.pcollections.PSortedMap;
+import org.pcollections.TreePMap;
+
+/**
+ * Recovery points that a cluster keeps, and the state of its restores. Immutable.
+ *
+ * @param points committed points by number
+ * @param unfilled restored partitions whose records are not committed yet, by topic and number
+ */
+public record Backups(
+        Attempt attempt,
+        PSortedMap<Long, Kept> points,
+        Optional<Origin> origin,
+        PMap<TopicId, PSortedMap<Integer, Unfilled>> unfilled) {
+    public static final Backups EMPTY =
+            new Backups(
+                    new Attempt(0, 0, OptionalLong.empty()),
+                    TreePMap.empty(),
+                    Optional.empty(),
+                    HashTreePMap.empty());
+
+    /** Maximum number of points that one retention may hold. */
+    public static final int MAX_POINTS = 10_000;
+
+    public Optional<BackupPoint> newest() {
+        return points.isEmpty()
+                ? Optional.empty()
+                : Optional.of(points.lastEntry().getValue().point());
+    }
+
+    public Optional<BackupPoint> oldest() {
+        return points.values().stream().findFirst().map(Kept::point);
+    }
+
+    /** Returns whether the cluster has points, or tries to take one. */
+    public boolean isActive() {
+        return attempt.sinceMs().isPresent();
+    }
+
+    /** Returns whether the cluster must never write to the store (B15). */
+    public boolean isRehearsal() {
+        return origin.filter(Origin::isRehearsal).isPresent();
+    }
+
+    /** Returns whether a restore has begun and has not created all its topics (B11). */
+    public boolean isCreating() {
+        return origin.filter(from -> from.createdMs().isEmpty()).isPresent();
+    }
+
+    /**
+     * Returns whether the restored point is kept, so that nothing in the store is deleted (B16).
+     */
+    public boolean keepsOrigin() {
+        return origin.filter(from -> !from.isReleased()).isPresent();
+    }
+
+    /**
+     * Returns whether a point, or an attempt in progress, may name a tier that was retired at this
+     * time (B8).
+     */
+    public boolean mayNeedTierRetiredAt(long retiredMs) {
+        long firstMs =
+                points.isEmpty() ? attempt.beganMs() : points.firstEntry().getValue().beganMs();
+        return keepsOrigin() || (isActive() && firstMs <= retiredMs);
+    }
+
+    public SortedMap<Integer, Unfilled> unfilledOf(TopicId topicId) {
+        return unfilled.getOrDefault(topicId, TreePMap.empty());
+    }
+
+    public Optional<Unfilled> unfilledOf(TopicId topicId, int partition) {
+        return Optional.ofNullable(unfilledOf(topicId).get(partition));
+    }
+
+    public int unfilledCount() {
+        return unfilled.values().stream().mapToInt(Map::size).sum();
+    }
+
+    /** Returns the changes that end the backups and give up all points. The numbers continue. */
+    public List<BackupChange> ending() {
+        return isActive()
+                ? List.of(
+                        new BackupChange.ExpiredBelow(attempt.number() + 1),
+                        new Attempt(attempt.number(), attempt.beganMs(), OptionalLong.empty()))
+                : List.of();
+    }
+
+    Backups apply(BackupChange change) {
+        if (change instanceof Attempt latest) {
+            return new Backups(latest, points, origin, unfilled);
+        }
+        if (change instanceof Kept kept) {
+            return new Backups(attempt, points.plus(kept.point().number(), kept), origin, unfilled);
+        }
+        if (change instanceof BackupChange.ExpiredBelow expired) {
+            return new Backups(attempt, points.tailMap(expired.number()), origin, unfilled);
+        }
+        if (change instanceof Origin from) {
+            return new Backups(attempt, points, Optional.of(from), unfilled);
+        }
+        return new Backups(attempt, points, origin, unfilledAfter((BackupChange.Filling) change));
+    }
+
+    private PMap<TopicId, PSortedMap<Integer, Unfilled>> unfilledAfter(
+            BackupChange.Filling change) {
+        PSortedMap<Integer, Unfilled> before =
+                unfilled.getOrDefault(change.topicId(), TreePMap.empty());
+        PSortedMap<Integer, Unfilled> after =
+                change.unfilled()
+                        .map(range -> before.plus(change.partition(), range))
+                        .orElseGet(() -> before.minus(change.partition()));
+        return after.isEmpty()
+                ? unfilled.minus(change.topicId())
+                : unfilled.plus(change.topicId(), after);
+    }
+
+    /**
+     * Passes on changes that create this object again from {@link #EMPTY}, and none if it is that.
+     */
+    void forEachChange(Collection<TopicId> topicIds, Consumer<BackupChange> action) {
+        if (!attempt.equals(EMPTY.attempt)) {
+            action.accept(attempt);
+        }
+        points.values().forEach(action);
+        origin.ifPresent(action);
+        for (TopicId topicId : topicIds) {
+            unfilledOf(topicId)
+                    .forEach(
+                            (partition, range) ->
+                                    action.accept(
+                                            new BackupChange.Filling(
+                                                    topicId, partition, Optional.of(range))));
+        }
+    }
+}

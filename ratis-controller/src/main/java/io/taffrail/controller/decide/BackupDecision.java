@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupChange.Attempt;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.Backups;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Decisions on the requests of brokers about recovery points. */
+final class BackupDecision {
+    private BackupDecision() {}
+
+    static Decision decide(Draft draft, BackupRequest request) {
+        if (!draft.supports(FeatureLevel.BACKUPS)) {
+            return draft.refuse(
+                    LogFailure.of(
+                                    LogError.FEATURE_LEVEL_TOO_LOW,
+                                    "backups need feature level %d: upgrade all nodes, then run 'taffrail cluster finalize'"
+                                            .formatted(FeatureLevel.BACKUPS))
+                            .with("required", FeatureLevel.BACKUPS));
+        }
+        Backups backups = draft.image().tiers().backups();
+        if (request instanceof BackupRequest.Restore restore) {
+            return PointRestoreDecision.decide(draft, restore);
+        }
+        if (request instanceof BackupRequest.Begin) {
+            return begin(draft, backups);
+        }
+        if (request instanceof BackupRequest.Commit commit) {
+            return commit(draft, backups, commit.point());
+        }
+        if (request instanceof BackupRequest.Filled filled) {
+            filled.leaderships().forEach(leadership -> fill(draft, leadership));
+        } else if (backups.unfilled().isEmpty()
+                && !backups.isCreating()) { // a restore needs its point
+            expiry(backups, request).forEach(draft::add);
+        }
+        return draft.accept(new Reply.Done());
+    }
+
+    private static Decision begin(Draft draft, Backups backups) {
+        if (backups.isRehearsal() || backups.isCreating()) {
+            return draft.refuse(
+                    LogFailure.of(
+                            LogError.INVALID_CONFIG,
+                            backups.isRehearsal()
+                                    ? "a rehearsal takes no recovery points, because it never writes to the store"
+                                    : "the cluster is being restored"));
+        }
+        Attempt last = backups.attempt();
+        draft.add(
+                new Attempt(
+                        last.number() + 1,
+                        draft.timeMs(),
+                        OptionalLong.of(last.sinceMs().orElse(draft.timeMs()))));
+        return draft.accept(new Reply.Done());
+    }
+
+    /** Refuses an earlier attempt, whose objects a sweep may have deleted (B1). */
+    private static Decision commit(Draft draft, Backups backups, BackupPoint point) {
+        if (!backups.isActive() || point.number() != backups.attempt().number()) {
+            return draft.refuse(
+                    Draft.staleEpoch("attempt", point.number(), backups.attempt().number()));
+        }
+        if (!backups.points().containsKey(point.number())) {
+            draft.add(new BackupChange.Kept(point, backups.attempt().beganMs()));
+        }
+        return draft.accept(new Reply.Done());
+    }
+
+    private static void fill(Draft draft, BackupRequest.Leadership leader) {
+        MetadataImage image = draft.image();
+        if (image.tiers().backups().unfilledOf(leader.topicId(), leader.partition()).isPresent()
+                && image.partition(leader.topicId(), leader.partition())
+                        .filter(entry -> entry.leaderEpoch() == leader.leaderEpoch())
+                        .isPresent()) {
+            draft.add(
+                    new BackupChange.Filling(
+                            leader.topicId(), leader.partition(), Optional.empty()));
+        }
+    }
+
+    private static List<BackupChange> expiry(Backups backups, BackupRequest request) {
+        if (request instanceof BackupRequest.Expire expire) {
+            long below =
+                    Math.min(
+                            expire.belowNumber(),
+                            backups.newest().map(BackupPoint::number).orElse(0L));
+            return backups.points().headMap(below).isEmpty()
+                    ? List.of()
+                    : List.of(new BackupChange.ExpiredBelow(below));
+        }
+        if (request instanceof BackupRequest.End end) {
+            return end.attempt() == backups.attempt().number() ? backups.ending() : List.of();
+        }
+        return backups.origin().stream()
+                .filter(origin -> !origin.isRehearsal() && !origin.isReleased())
+                .<BackupChange>map(
+                        origin ->
+                                new BackupChange.Origin(
+                                        origin.point(), false, origin.createdMs(), true))
+                .toList();
+    }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.PartitionerType;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.Unfilled;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class BackupDecisionsTest {
+    private static final BackupPoint POINT = point(7);
+
+    private final History history = new History().brokers(0, 1, 2);
+
+    private static BackupPoint point(long number) {
+        return new BackupPoint(new UUID(1, 1), number, number * 1_000);
+    }
+
+    private static Decision ask(History of, BackupRequest request) {
+        return of.apply(new Command.ChangeTiers(new TierRequest.Backup(request)));
+    }
+
+    private String refusal(BackupRequest request) {
+        return ask(history, request).refusal().map(LogFailure::message).orElse("");
+    }
+
+    private Backups backups() {
+        return history.state().image().tiers().backups();
+    }
+
+    /**
+     * Returns a step that creates the topic of the history with the offsets from a start up to 100.
+     */
+    private static BackupRequest restore(
+            BackupPoint point, BackupRequest.Mode mode, long startOffset, boolean isLast) {
+        TopicEntry entry =
+                new TopicEntry(
+                        new TopicId(9, 9),
+                        History.TOPIC,
+                        new TreeMap<>(),
+                        PartitionerType.MURMUR2,
+                        3);
+        BackupRequest.Partition partition =
+                new BackupRequest.Partition(1_000_005, startOffset, 100, 0, Optional.empty());
+        return new BackupRequest.Restore(
+                point,
+                mode,
+                new UUID(5, 5),
+                40,
+                List.of(new BackupRequest.Topic(entry, Optional.empty(), List.of(partition))),
+                isLast);
+    }
+
+    private static BackupRequest takeOver(long startOffset, boolean isLast) {
+        return restore(POINT, BackupRequest.Mode.TAKE_OVER, startOffset, isLast);
+    }
+
+    @Test
+    void backupsNeedTheirFeatureLevel() {
+        assertThat(
+                        ask(new History(FeatureLevel.BACKUPS - 1), new BackupRequest.Begin())
+                                .refusal()
+                                .map(LogFailure::error))
+                .hasValue(LogError.FEATURE_LEVEL_TOO_LOW);
+    }
+
+    @Test
+    void onlyTheLatestAttemptCommitsAndTheNewestPointNeverExpires() {
+        for (long number = 1; number <= 3; number++) {
+            ask(history, new BackupRequest.Begin());
+            assertThat(refusal(new BackupRequest.Commit(point(number - 1)))).isNotEmpty();
+            assertThat(refusal(new BackupRequest.Commit(point(number)))).isEmpty();
+        }
+
+        ask(history, new BackupRequest.Expire(99));
+        ask(history, new BackupRequest.End(2));
+
+        assertThat(backups().points()).containsOnlyKeys(3L);
+    }
+
+    @Test
+    void aRestoreContinuesEpochsAndProducerIdsFarAbove() {
+        assertThat(refusal(takeOver(0, true))).isEmpty();
+
+        assertThat(history.partition().leaderEpoch()).isEqualTo(1_000_005);
+        assertThat(history.state().ledger().nextProducerId()).isGreaterThan(1_000_000_000);
+        assertThat(backups().unfilledOf(history.topicId(), 0))
+                .hasValue(new Unfilled(POINT, 0, 100));
+    }
+
+    @Test
+    void aRestoreRefusesAClusterWithTopics() {
+        history.topic(Map.of(), 0);
+
+        assertThat(refusal(takeOver(0, true))).contains("needs a cluster without topics");
+    }
+
+    @Test
+    void anInterruptedRestoreContinuesOnlyAsItBegan() {
+        ask(history, takeOver(0, false));
+
+        assertThat(refusal(new BackupRequest.Begin())).contains("being restored");
+        assertThat(refusal(restore(point(6), BackupRequest.Mode.TAKE_OVER, 0, true)))
+                .contains("start a new cluster");
+        assertThat(refusal(restore(POINT, BackupRequest.Mode.REHEARSAL, 0, true)))
+                .contains("start a new cluster");
+        assertThat(refusal(takeOver(0, true))).isEmpty();
+        assertThat(refusal(new BackupRequest.Begin())).isEmpty();
+    }
+
+    @Test
+    void aRepeatedStepCanRaiseAStartOnlyUntilThePresentLeaderHasFilledThePartition() {
+        ask(history, takeOver(0, true));
+        ask(history, takeOver(30, true));
+        ask(history, takeOver(0, true));
+        ask(history, filled(history.partition().leaderEpoch() - 1));
+        assertThat(backups().unfilledOf(history.topicId(), 0))
+                .hasValue(new Unfilled(POINT, 30, 100));
+
+        ask(history, filled(history.partition().leaderEpoch()));
+
+        assertThat(ask(history, takeOver(60, true)).changes()).isEmpty();
+        assertThat(backups().unfilled()).isEmpty();
+    }
+
+    private BackupRequest filled(int leaderEpoch) {
+        return new BackupRequest.Filled(
+                List.of(new BackupRequest.Leadership(history.topicId(), 0, leaderEpoch)));
+    }
+
+    @Test
+    void aDeletedTopicReturnsOnlyFromAKeptPointWhichThenStays() {
+        BackupRequest undelete = restore(point(1), BackupRequest.Mode.UNDELETE, 0, true);
+        assertThat(refusal(undelete)).contains("no longer keeps");
+        for (long number = 1; number <= 2; number++) {
+            ask(history, new BackupRequest.Begin());
+            ask(history, new BackupRequest.Commit(point(number)));
+        }
+
+        assertThat(refusal(undelete)).isEmpty();
+        ask(history, new BackupRequest.Expire(2));
+
+        assertThat(backups().points()).containsOnlyKeys(1L, 2L);
+    }
+}

@@ -1,0 +1,171 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.backup;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.internal.v1.BackupIndex;
+import io.taffrail.api.internal.v1.BackupPiece;
+import io.taffrail.logstore.files.Checksum;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.bucket.Downloads;
+import io.taffrail.tier.bucket.Listing;
+import io.taffrail.tier.bucket.MarkerFolder;
+import io.taffrail.tier.format.Envelope;
+import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreException;
+import io.taffrail.tier.store.StoreException.Kind;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * Recovery points in a store. Every download is compared with its checksum. Thread-safe. All
+ * methods block.
+ *
+ * @param maxIndexBytes size of the largest index that this process has memory for
+ */
+public record BackupStore(ObjectStore store, int maxIndexBytes) {
+    /** Size up to which a data object is filled. Only a single larger entry exceeds it. */
+    public static final int OBJECT_BYTES = 8 << 20;
+
+    private static final Envelope INDEX = new Envelope(0x54464249, 1); // "TFBI"
+
+    /** Returns all pieces of a point. */
+    public static Stream<BackupPiece> piecesOf(BackupIndex index) {
+        return index.getTopicsList().stream()
+                .flatMap(topic -> topic.getPartitionsList().stream())
+                .flatMap(partition -> partition.getLog().getPiecesList().stream());
+    }
+
+    /** Returns the contents of a point. */
+    public BackupIndex index(BackupPoint point) throws StoreException {
+        String key = BackupKeys.of(point);
+        ByteBuffer bytes =
+                Downloads.checked(() -> describe(key), () -> whole(key), INDEX::isIntact);
+        try {
+            BackupIndex index =
+                    INDEX.decode(bytes, BackupIndex.parser())
+                            .filter(found -> found.getFeatureLevel() <= FeatureLevel.MAX)
+                            .orElseThrow(
+                                    () ->
+                                            new StoreException(
+                                                    Kind.REFUSED,
+                                                    describe(key)
+                                                            + " is from a later version: upgrade Taffrail"));
+            BackupPoint own = BackupTranslator.toModel(index.getName());
+            if (!own.equals(point)) {
+                throw new StoreException(
+                        Kind.DAMAGED, describe(key) + " is a copy of " + BackupKeys.of(own));
+            }
+            return index;
+        } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
+            throw new StoreException(Kind.DAMAGED, describe(key) + " is not an index", e);
+        }
+    }
+
+    /**
+     * Does not call an index damaged because it is large, since callers go on without a damaged
+     * one.
+     */
+    private ByteBuffer whole(String key) throws StoreException {
+        try {
+            return store.getWhole(key, maxIndexBytes);
+        } catch (StoreException e) {
+            throw e.kind() == Kind.DAMAGED ? tooLarge(describe(key)) : e;
+        }
+    }
+
+    private StoreException tooLarge(String index) {
+        return new StoreException(
+                Kind.REFUSED,
+                "%s has more than %d bytes, for which the heap (-Xmx) is too small. Raise it, or tier the largest topics"
+                        .formatted(index, maxIndexBytes));
+    }
+
+    /** Returns the contents of a point, or empty if its index is missing or damaged. */
+    public Optional<BackupIndex> intactIndex(BackupPoint point) throws StoreException {
+        try {
+            return Optional.of(index(point));
+        } catch (StoreException e) {
+            if (!e.isOfObject()) {
+                throw e;
+            }
+            return Optional.empty();
+        }
+    }
+
+    /** Stores an index, and reads it back, because keys may allow writing but not reading (S12). */
+    public void put(BackupIndex index) throws StoreException {
+        byte[] bytes = INDEX.encode(index);
+        if (bytes.length > maxIndexBytes) {
+            throw tooLarge("the index of the recovery point");
+        }
+        String key = BackupKeys.of(BackupTranslator.toModel(index.getName()));
+        store.put(key, Content.of(bytes));
+        var unused =
+                Downloads.checked(
+                        () -> describe(key), () -> whole(key), ByteBuffer.wrap(bytes)::equals);
+    }
+
+    /** Returns the entries of a piece. */
+    public ByteBuffer entries(UUID clusterId, BackupPiece piece) throws StoreException {
+        String key = new BackupKeys(clusterId).of(piece.getObject());
+        return Downloads.checked(
+                () -> describe(key),
+                () -> store.get(key, piece.getPosition(), piece.getBytes()),
+                bytes -> Checksum.of(bytes) == piece.getCrc32C());
+    }
+
+    /** Returns the backups of all clusters, also of those that have no point left. */
+    public List<Series> allSeries() throws StoreException {
+        List<Series> all = new ArrayList<>();
+        for (String name : store.folders(BackupKeys.ROOT)) {
+            Optional<TierId> id = TierId.parse(name);
+            if (id.isPresent()) {
+                all.add(series(id.get().value()));
+            }
+        }
+        return all;
+    }
+
+    public Series series(UUID clusterId) throws StoreException {
+        BackupKeys keys = new BackupKeys(clusterId);
+        List<BackupPoint> points = new ArrayList<>();
+        Listing.forEach(
+                store, keys.points(), listed -> keys.pointOf(listed.key()).ifPresent(points::add));
+        Collections.reverse(points);
+        return new Series(clusterId, points, markersOf(clusterId).successors());
+    }
+
+    /** Returns the markers that say who has taken over from a cluster (B16). */
+    public MarkerFolder markersOf(UUID clusterId) {
+        return new MarkerFolder(store, new BackupKeys(clusterId).markers());
+    }
+
+    /** Throws a refusal if another cluster has taken over from this one. */
+    public void requireOwner(UUID clusterId) throws StoreException {
+        List<UUID> successors = markersOf(clusterId).successors();
+        if (!successors.isEmpty()) {
+            throw new StoreException(
+                    Kind.REFUSED,
+                    "the cluster %s has restored this one with --take-over, so this one no longer stores or deletes backups. Move its clients there. If that was a mistake and the other cluster is gone, delete %s"
+                            .formatted(
+                                    successors.get(0),
+                                    describe(
+                                            new BackupKeys(clusterId).markers()
+                                                    + successors.get(0))));
+        }
+    }
+
+    /** Returns an object's name for messages. */
+    public String describe(String key) {
+        return "the object " + key + " in " + store.location();
+    }
+}

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.backup;
+
+import io.taffrail.api.BackupTranslator;
+import io.taffrail.api.v1.ListRecoveryPointsResponse;
+import io.taffrail.model.tier.BackupPoint;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+
+/**
+ * Backups of one cluster in a store. The index of an attempt that was not committed is as whole as
+ * the others, so it counts as a point (B8).
+ *
+ * @param points the newest first
+ * @param successors clusters that have taken over from this one
+ */
+public record Series(UUID clusterId, List<BackupPoint> points, List<UUID> successors) {
+    private static final int NAMED = 5;
+
+    public Series {
+        points = List.copyOf(points);
+        successors = List.copyOf(successors);
+    }
+
+    /** Choice that a person must make or correct. */
+    public static final class ChoiceException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        public ChoiceException(String message) {
+            super(message);
+        }
+    }
+
+    /** Returns the clusters that have points, as clients see them. */
+    public static ListRecoveryPointsResponse describe(List<Series> all) {
+        ListRecoveryPointsResponse.Builder response = ListRecoveryPointsResponse.newBuilder();
+        for (Series series : withPoints(all)) {
+            response.addClustersBuilder()
+                    .setClusterId(series.clusterId.toString())
+                    .addAllPoints(series.points.stream().map(BackupTranslator::describe).toList())
+                    .setTakenOverBy(
+                            series.successors.stream().findFirst().map(UUID::toString).orElse(""));
+        }
+        return response.build();
+    }
+
+    private static List<Series> withPoints(List<Series> all) {
+        return all.stream()
+                .filter(series -> !series.points.isEmpty())
+                .sorted(
+                        Comparator.comparingLong((Series series) -> series.points.get(0).timeMs())
+                                .reversed())
+                .toList();
+    }
+
+    /**
+     * Returns the cluster that was asked for, or the only one that no other has succeeded. It never
+     * guesses between two.
+     */
+    public static Series choose(List<Series> all, Optional<UUID> asked, String location)
+            throws ChoiceException {
+        List<Series> present = withPoints(all);
+        Set<UUID> ids = present.stream().map(Series::clusterId).collect(Collectors.toSet());
+        List<Series> found =
+                present.stream()
+                        .filter(
+                                series ->
+                                        asked.map(series.clusterId::equals)
+                                                .orElseGet(
+                                                        () ->
+                                                                series.successors.stream()
+                                                                        .noneMatch(ids::contains)))
+                        .toList();
+        if (found.isEmpty()) {
+            throw new ChoiceException(
+                    asked.isPresent()
+                            ? "%s has no recovery point of the cluster %s: 'taffrail backup list' shows its points"
+                                    .formatted(location, asked.get())
+                            : "%s has no recovery point. Check that it is the tier.store of the cluster that was backed up"
+                                    .formatted(location));
+        }
+        if (found.size() > 1) {
+            throw new ChoiceException(
+                    "%s has recovery points of %d clusters. Name one with --from, or delete the folders of unwanted ones in backups/: %s"
+                            .formatted(
+                                    location,
+                                    found.size(),
+                                    found.stream()
+                                            .limit(NAMED)
+                                            .map(
+                                                    series ->
+                                                            series.clusterId
+                                                                    + " (newest "
+                                                                    + series.points.get(0).time()
+                                                                    + ")")
+                                            .collect(Collectors.joining(", "))));
+        }
+        return found.get(0);
+    }
+
+    /**
+     * Returns the points that are not later than a time, the newest first. There is at least one.
+     */
+    public List<BackupPoint> upTo(Optional<Instant> time) throws ChoiceException {
+        List<BackupPoint> found =
+                points.stream()
+                        .filter(point -> time.filter(point.time()::isAfter).isEmpty())
+                        .toList();
+        if (found.isEmpty()) {
+            throw new ChoiceException(
+                    "the cluster %s has no recovery point up to %s: its oldest is of %s"
+                            .formatted(
+                                    clusterId,
+                                    time.orElseThrow(),
+                                    points.get(points.size() - 1).time()));
+        }
+        return found;
+    }
+}
