@@ -2,6 +2,7 @@
 package io.taffrail.simulation;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.taffrail.broker.backup.BackupPlan;
 import io.taffrail.broker.config.ConfigException;
 import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.group.CoordinatorRules;
@@ -26,6 +27,8 @@ import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.SimulatedExecutor;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.StopMode;
+import io.taffrail.tier.store.ObjectStore;
+import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -65,6 +68,8 @@ public final class SimBroker extends SimNode {
     private UnaryOperator<FileSystem> diskView;
     private Supplier<ReplicaRules> rules;
     private Optional<Broker> broker = Optional.empty();
+    private BackupPlan backupPlan = new BackupPlan();
+    private Function<StoreSettings, ObjectStore> stores;
     private long uploadsHangUntilNanos;
     private boolean ready;
     private SimpleMeterRegistry meters = new SimpleMeterRegistry();
@@ -87,6 +92,10 @@ public final class SimBroker extends SimNode {
         this.machine = new SimMachine(world, bug);
         this.diskView = bug::onDisk;
         this.rules = bug::rules;
+        this.stores =
+                settings ->
+                        tiers.map(present -> present.storeOf(this))
+                                .orElseGet(() -> settings.open(disk));
         tiers.ifPresent(any -> configure(SimTiers.BROKER_SETTINGS));
         configure(usualSettings(controllers));
     }
@@ -135,6 +144,12 @@ public final class SimBroker extends SimNode {
     /** Lets its later processes lead with other state machines than those of the protocol. */
     public void leadWith(Function<LeadershipStart, LeaderState> leaders) {
         rules = () -> WrongRules.ofLeaders(leaders);
+    }
+
+    /** Lets its later processes use this store, and these decisions about backups. */
+    void backUpTo(ObjectStore store, BackupPlan plan) {
+        stores = settings -> store;
+        backupPlan = plan;
     }
 
     private NodeConfig config() {
@@ -190,11 +205,10 @@ public final class SimBroker extends SimNode {
                         ServingPath.COPIED,
                         invariants.observed(rules.get(), this),
                         tiers.map(SimTiers::plan).orElseGet(TierPlan::new),
+                        backupPlan,
                         bug.images(),
                         group.map(present -> present.rules(this)).orElse(CoordinatorRules.PROTOCOL),
-                        settings ->
-                                tiers.map(present -> present.storeOf(this))
-                                        .orElseGet(() -> settings.open(disk)));
+                        stores);
         Broker made =
                 new Broker(
                         config(),

@@ -12,6 +12,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.simulation.raft.SimRaft;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -54,6 +55,8 @@ public final class SimCluster {
     private final Optional<SimQueue> queue;
     private final SimRaft raft;
     private final SimCopies copies = new SimCopies(this);
+    private final List<Runnable> stepChecks = new ArrayList<>();
+    private Decisions decisions;
     private boolean topicMade;
     private TopicId topicId;
     private MetadataImage newest = MetadataImage.EMPTY;
@@ -83,13 +86,15 @@ public final class SimCluster {
                             PlantedBug::withoutLeadersEnd);
         }
         this.tiers = options.tier().map(tiered -> new SimTiers(this, tiered));
+        decisions = tiers.map(SimTiers::decisions).orElseGet(bug::decisions);
         raft =
                 new SimRaft(
                         world.scheduler(),
                         world.network(),
                         world.newId().toString(),
                         invariants.observed(
-                                tiers.map(SimTiers::decisions).orElseGet(bug::decisions)));
+                                (state, command, at, timeMs) ->
+                                        decisions.decide(state, command, at, timeMs)));
         tiers.ifPresent(present -> raft.withhold(present.lateCommits()::keeps));
         for (int i = 0; i < options.controllers(); i++) {
             controllers.add(new SimController(world, raft, FIRST_CONTROLLER + i, bug));
@@ -146,6 +151,15 @@ public final class SimCluster {
         queue.ifPresent(SimQueue::start);
     }
 
+    /** Replaces the decisions of the controllers, before the start. */
+    void decideWith(Decisions other) {
+        decisions = other;
+    }
+
+    void checkAfterEachStep(Runnable check) {
+        stepChecks.add(check);
+    }
+
     long committedEnd(int partition) {
         return invariants.committedEnd(topicId, partition);
     }
@@ -197,6 +211,7 @@ public final class SimCluster {
             invariants.checkEachLog(image, brokers);
             tiers.ifPresent(SimTiers::checkStep);
             group.ifPresent(SimGroup::checkStep);
+            stepChecks.forEach(Runnable::run);
         }
     }
 

@@ -12,6 +12,7 @@ import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.tier.Unfilled;
 import io.taffrail.simulation.raft.Decisions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -47,9 +48,13 @@ final class SimInvariants {
      *
      * @param leaderships by leader epoch; later ones appear in it too
      * @param mayLead members of the ISR and the ELR
+     * @param restoredStart offset at which a restore lets the logs begin, until they are filled
      */
     private record Watched(
-            PartitionEntry entry, Map<Integer, Leadership> leaderships, List<Integer> mayLead) {}
+            PartitionEntry entry,
+            Map<Integer, Leadership> leaderships,
+            List<Integer> mayLead,
+            long restoredStart) {}
 
     /** Replica on a disk that was set back. */
     private record OldCopy(TopicId topicId, int partition, int brokerId) {
@@ -220,7 +225,15 @@ final class SimInvariants {
     private Watched watched(PartitionEntry entry) {
         List<Integer> mayLead = new ArrayList<>(entry.isr());
         mayLead.addAll(entry.elr());
-        return new Watched(entry, leadershipsOf(entry), mayLead);
+        return new Watched(
+                entry,
+                leadershipsOf(entry),
+                mayLead,
+                listed.tiers()
+                        .backups()
+                        .unfilledOf(entry.topicId(), entry.partition())
+                        .map(Unfilled::startOffset)
+                        .orElse(0L));
     }
 
     private void check(Watched partition, List<SimBroker> brokers) {
@@ -248,7 +261,8 @@ final class SimInvariants {
             if (!oldCopies.isEmpty() && end >= everCommitted) {
                 oldCopies.remove(OldCopy.of(entry, id));
             }
-            if (end < now && !oldCopies.contains(OldCopy.of(entry, id))) {
+            if (Math.max(end, partition.restoredStart) < now
+                    && !oldCopies.contains(OldCopy.of(entry, id))) {
                 violated(
                         "I3, I5: %s counts %d as committed, and broker %d has %d: %s"
                                 .formatted(leadership, now, id, end, entry));

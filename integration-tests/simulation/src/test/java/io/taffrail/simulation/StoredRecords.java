@@ -38,7 +38,15 @@ public final class StoredRecords {
         }
     }
 
-    private static void forEach(ByteBuffer entries, ObjLongConsumer<RecordCursor> action)
+    static void forEach(ByteBuffer entries, ObjLongConsumer<RecordCursor> action) {
+        try {
+            visit(entries, action);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private static void visit(ByteBuffer entries, ObjLongConsumer<RecordCursor> action)
             throws IOException {
         for (int at = 0; at < entries.limit(); at += RecordBatchLayout.entryBytes(entries, at)) {
             ByteBuffer stored =

@@ -57,7 +57,7 @@ final class StoredTables {
                 });
     }
 
-    private static String name(RecordCursor record) {
+    static String name(RecordCursor record) {
         RecordHeader header = record.headers().get(0);
         return StandardCharsets.UTF_8.decode(header.value()).toString();
     }
