@@ -51,8 +51,7 @@ public final class MoneyWorker {
         }
     }
 
-    private static void post(
-            ConsumerRecord transfer, byte[] transaction, TransactionalProducer producer) {
+    static void post(ConsumerRecord transfer, byte[] transaction, TransactionalProducer producer) {
         int id = Integer.parseInt(new String(transfer.value(), StandardCharsets.UTF_8));
         byte[] padding = new byte[id % LARGE == 0 ? 40_000 : 0];
         for (String posting : postingsOf(id)) {
