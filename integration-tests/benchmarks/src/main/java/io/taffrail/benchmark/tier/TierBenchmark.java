@@ -23,14 +23,17 @@ import picocli.CommandLine.Spec;
         name = "bench.sh tier",
         mixinStandardHelpOptions = true,
         showDefaultValues = true,
-        description = "Measures tiered storage with real nodes and SeaweedFS (weed on the PATH).")
+        description =
+                "Measures tiered storage and backups with real nodes and SeaweedFS (weed on the PATH).")
 public final class TierBenchmark implements Callable<Integer> {
     private enum Part {
         PRODUCE,
         READ,
         REPLACE,
         RESTORE,
-        HEAP
+        HEAP,
+        BACKUP,
+        DISASTER
     }
 
     @Spec private CommandSpec spec;
@@ -44,7 +47,9 @@ public final class TierBenchmark implements Callable<Integer> {
     @Option(names = "--rounds", description = "Measure this often. 0: 3, or 1 with --quick.")
     private int rounds;
 
-    @Option(names = "--nodes", description = "Use this many nodes and replicas in PRODUCE.")
+    @Option(
+            names = "--nodes",
+            description = "Use this many nodes and replicas in PRODUCE and BACKUP.")
     private int nodes = 3;
 
     @Option(names = "--directory", description = "Write here. It needs about 25 GB.")
@@ -83,6 +88,8 @@ public final class TierBenchmark implements Callable<Integer> {
             case REPLACE -> ReplacePart.run(site);
             case RESTORE -> RestorePart.run(site);
             case HEAP -> HeapPart.run(site);
+            case BACKUP -> BackupPart.run(site, nodes);
+            case DISASTER -> DisasterPart.run(site);
         }
     }
 }

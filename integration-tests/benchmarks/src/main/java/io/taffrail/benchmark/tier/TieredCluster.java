@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.tier;
 
+import io.taffrail.api.v1.CreateRecoveryPointRequest;
+import io.taffrail.client.ClientSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.cluster.tier.NumberedRecords;
 import io.taffrail.cluster.tier.TierClient;
@@ -12,6 +16,7 @@ import io.taffrail.testsupport.StoreRelay;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /** Running cluster with its relay to the store, and clients of node 0. For one thread. */
@@ -22,6 +27,7 @@ final class TieredCluster implements AutoCloseable {
     private final StoreRelay relay;
     private final String prefix;
     private final TaffrailClient client;
+    private final TaffrailClient patient;
     private final TierClient tiers;
 
     TieredCluster(ClusterProcesses processes, StoreRelay relay, String prefix) {
@@ -29,6 +35,9 @@ final class TieredCluster implements AutoCloseable {
         this.relay = relay;
         this.prefix = prefix;
         this.client = TaffrailClient.connect(processes.bootstrap());
+        this.patient =
+                TaffrailClient.connect(
+                        ClientSettings.of(processes.bootstrap()).withRequestTimeout(PATIENCE));
         this.tiers = new TierClient(processes.node(0).api());
     }
 
@@ -51,6 +60,14 @@ final class TieredCluster implements AutoCloseable {
 
     TierClient tiers() {
         return tiers;
+    }
+
+    BackupCalls backups() {
+        return RemoteAdmin.of(patient.admin()).backups();
+    }
+
+    CompletableFuture<?> takePoint() {
+        return backups().create(CreateRecoveryPointRequest.getDefaultInstance());
     }
 
     /** Creates a topic, and waits until its leaders answer. Returns its tier id, if it has one. */
@@ -103,6 +120,7 @@ final class TieredCluster implements AutoCloseable {
     public void close() throws IOException {
         tiers.close();
         client.close();
+        patient.close();
         processes.close();
         relay.close();
     }
