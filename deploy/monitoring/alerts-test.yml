@@ -532,6 +532,22 @@ tests:
         values: 0 1x3
       - series: taffrail_health_findings{cluster="tier_objects_kept", kind="tier_objects_kept"}
         values: 0 1x17
+      - series: taffrail_health_findings{cluster="backup_old", kind="backup_old"}
+        values: 0 1x3
+      - series: taffrail_health_findings{cluster="backup_failing", kind="backup_failing"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="backup_damaged", kind="backup_damaged"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="backup_off", kind="backup_off"}
+        values: 0 1x17
+      - series: taffrail_health_findings{cluster="restore_stalled", kind="restore_stalled"}
+        values: 0 1x3
+      - series: taffrail_health_findings{cluster="restore_damaged", kind="restore_damaged"}
+        values: 0 1x3
+      - series: taffrail_health_findings{cluster="restore_incomplete", kind="restore_incomplete"}
+        values: 0 1x62
+      - series: taffrail_health_findings{cluster="rehearsal", kind="rehearsal"}
+        values: 0 1x62
       - series: taffrail_health_findings{cluster="kafka_batch_limit", kind="kafka_batch_limit"}
         values: 0 1x17
       - series: taffrail_queue_dead_letters{instance="n1:9652", queue="mail"}
@@ -622,6 +638,42 @@ tests:
         eval_time: 17m
         exp_samples:
           - labels: ALERTS{alertname="TaffrailTierObjectsKept", alertstate="firing", severity="warning", cluster="tier_objects_kept"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailBackupOld", alertstate="firing"}
+        eval_time: 1m
+      - expr: ALERTS{alertname="TaffrailBackupOld"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailBackupOld", alertstate="firing", severity="critical", cluster="backup_old"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailBackupAtRisk", alertstate="firing"}
+        eval_time: 15m
+      - expr: ALERTS{alertname="TaffrailBackupAtRisk"}
+        eval_time: 17m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailBackupAtRisk", alertstate="firing", severity="warning", cluster="backup_failing"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailBackupAtRisk", alertstate="firing", severity="warning", cluster="backup_damaged"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailBackupAtRisk", alertstate="firing", severity="warning", cluster="backup_off"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailRestoreStuck", alertstate="firing"}
+        eval_time: 1m
+      - expr: ALERTS{alertname="TaffrailRestoreStuck"}
+        eval_time: 3m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailRestoreStuck", alertstate="firing", severity="critical", cluster="restore_stalled"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailRestoreStuck", alertstate="firing", severity="critical", cluster="restore_damaged"}
+            value: 1
+      - expr: ALERTS{alertname="TaffrailRestoreUnfinished", alertstate="firing"}
+        eval_time: 60m
+      - expr: ALERTS{alertname="TaffrailRestoreUnfinished"}
+        eval_time: 62m
+        exp_samples:
+          - labels: ALERTS{alertname="TaffrailRestoreUnfinished", alertstate="firing", severity="warning", cluster="restore_incomplete"}
+            value: 1
+          - labels: ALERTS{alertname="TaffrailRestoreUnfinished", alertstate="firing", severity="warning", cluster="rehearsal"}
             value: 1
       - expr: ALERTS{alertname="TaffrailKafkaBatchLimit", alertstate="firing"}
         eval_time: 15m

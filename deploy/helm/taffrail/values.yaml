@@ -54,6 +54,11 @@ tier:
       secret: ""
       key: ca.crt
 
+# Recovery points of the whole cluster in tier.store (docs/operate/backup.md).
+backup:
+  interval: "" # such as 5m. Default: no backups
+  retention: "" # such as 7d. Default: 1d
+
 resources:
   requests:
     cpu: 500m

@@ -376,6 +376,54 @@ groups:
             `taffrail cluster health` names the tier or the partition, and how to restore or delete the objects.
           manual: docs/operate/alerts.md#taffrailtierobjectskept
 
+      - alert: TaffrailBackupOld
+        expr: max by (cluster) (taffrail_health_findings{kind="backup_old"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: The cluster has taken no backup for three intervals.
+          description: A disaster would lose all records since the newest recovery point.
+          runbook: >-
+            `taffrail cluster health` names the obstacle.
+          manual: docs/operate/alerts.md#taffrailbackupold
+
+      - alert: TaffrailBackupAtRisk
+        expr: max by (cluster) (taffrail_health_findings{kind=~"backup_failing|backup_damaged|backup_off"}) > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: Backups fail, lack objects, or are turned off.
+          description: The recovery points in the store may not be there when you need them.
+          runbook: >-
+            `taffrail cluster health` names the cause. `taffrail backup verify` checks a recovery point.
+          manual: docs/operate/alerts.md#taffrailbackupatrisk
+
+      - alert: TaffrailRestoreStuck
+        expr: max by (cluster) (taffrail_health_findings{kind=~"restore_stalled|restore_damaged"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A broker cannot fetch restored records.
+          description: Their partitions stay offline.
+          runbook: >-
+            `taffrail cluster health` names the object, or the error of the store.
+          manual: docs/operate/alerts.md#taffrailrestorestuck
+
+      - alert: TaffrailRestoreUnfinished
+        expr: max by (cluster) (taffrail_health_findings{kind=~"restore_incomplete|rehearsal"}) > 0
+        for: 60m
+        labels:
+          severity: warning
+        annotations:
+          summary: A restore has not ended, or the cluster is a rehearsal.
+          description: The cluster takes no backups meanwhile.
+          runbook: >-
+            Repeat `taffrail cluster restore` to continue. Do not use a rehearsal for production.
+          manual: docs/operate/alerts.md#taffrailrestoreunfinished
+
       - alert: TaffrailCertificateExpiresSoon
         expr: taffrail_tls_certificate_expiry_seconds - time() < 14 * 24 * 3600
         for: 5m

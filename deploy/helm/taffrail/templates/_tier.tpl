@@ -1,4 +1,4 @@
-{{/* Settings of the store for tiered topics. Empty without tier.store. */}}
+{{/* Settings of the store for tiered topics and backups. Empty without tier.store. */}}
 {{- define "taffrail.tierSettings" -}}
 {{- $store := (.Values.tier).store | default "" -}}
 {{- $s3 := (.Values.tier).s3 | default dict -}}
@@ -35,6 +35,13 @@ tier.s3.storage.class: {{ . | quote }}
 {{- end }}
 {{- if $ca }}
 tier.s3.ca.file: /etc/taffrail-tier/ca.crt
+{{- end }}
+{{- range $name, $time := .Values.backup }}
+{{- if $time }}
+{{- if not $store }}{{ fail (printf "backup.%s needs tier.store: set it to s3://BUCKET/PREFIX" $name) }}{{ end }}
+{{- if hasKey ($.Values.config | default dict) (printf "backup.%s.ms" $name) }}{{ fail (printf "backup.%s is also set in config: remove it there" $name) }}{{ end }}
+backup.{{ $name }}.ms: {{ $time | quote }}
+{{- end }}
 {{- end }}
 {{- end }}
 

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kubernetes.client.openapi.models.V1PodSpec;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
+import io.taffrail.broker.backup.BackupSettings;
 import io.taffrail.broker.config.ConfigException;
 import io.taffrail.tier.store.S3Options;
 import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
@@ -85,6 +87,17 @@ final class TierChartTest {
     }
 
     @Test
+    void nodesGetTheTimesOfBackups() throws IOException, ConfigException {
+        Manifest manifest =
+                Manifest.parse(
+                        Helm.template(BUCKET, "--set=backup.interval=5m,backup.retention=2d"));
+
+        assertThat(new PodConfig(manifest).load(0, Map.of(PodConfig.ORDINAL, "0")).tier().backups())
+                .isEqualTo(
+                        new BackupSettings(Optional.of(Duration.ofMinutes(5)), Duration.ofDays(2)));
+    }
+
+    @Test
     void podsWithARoleNeedOnlyTheBucket() throws IOException, ConfigException {
         Manifest manifest = Manifest.parse(Helm.template(BUCKET));
 
@@ -106,6 +119,7 @@ final class TierChartTest {
                 "tier.s3.region=north | tier.s3 needs a bucket",
                 "tier.store=/mnt/tier,tier.s3.keys.secret=bucket | tier.s3 needs a bucket",
                 "tier.store=logs/prod | store",
+                "backup.interval=5m | backup.interval needs tier.store",
                 "tier.store=s3://logs,tier.s3.kmsKey=k | needs tier.s3.encryption",
                 "tier.store=s3://logs,tier.s3.endpoint=https://id:key@host | endpoint",
                 "tier.store=s3://logs,tier.s3.caBundle.secret=a,tier.s3.caBundle.configMap=b | choose one"
