@@ -7606,6 +7606,7 @@ type CreateRecoveryPointRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Full          bool                   `protobuf:"varint,1,opt,name=full,proto3" json:"full,omitempty"`
 	NewStore      bool                   `protobuf:"varint,2,opt,name=new_store,json=newStore,proto3" json:"new_store,omitempty"`
+	ValidateOnly  bool                   `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -7650,6 +7651,13 @@ func (x *CreateRecoveryPointRequest) GetFull() bool {
 func (x *CreateRecoveryPointRequest) GetNewStore() bool {
 	if x != nil {
 		return x.NewStore
+	}
+	return false
+}
+
+func (x *CreateRecoveryPointRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
 	}
 	return false
 }
@@ -8578,10 +8586,11 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x122\n" +
 	"\x06points\x18\x02 \x03(\v2\x1a.taffrail.v1.RecoveryPointR\x06points\x12\"\n" +
-	"\rtaken_over_by\x18\x03 \x01(\tR\vtakenOverBy\"M\n" +
+	"\rtaken_over_by\x18\x03 \x01(\tR\vtakenOverBy\"r\n" +
 	"\x1aCreateRecoveryPointRequest\x12\x12\n" +
 	"\x04full\x18\x01 \x01(\bR\x04full\x12\x1b\n" +
-	"\tnew_store\x18\x02 \x01(\bR\bnewStore\"O\n" +
+	"\tnew_store\x18\x02 \x01(\bR\bnewStore\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"O\n" +
 	"\x1bCreateRecoveryPointResponse\x120\n" +
 	"\x05point\x18\x01 \x01(\v2\x1a.taffrail.v1.RecoveryPointR\x05point\"\xba\x02\n" +
 	"\x15RestoreClusterRequest\x12\x1d\n" +

@@ -1373,12 +1373,14 @@ class ClusterBackups(_message.Message):
     def __init__(self, cluster_id: _Optional[str] = ..., points: _Optional[_Iterable[_Union[RecoveryPoint, _Mapping]]] = ..., taken_over_by: _Optional[str] = ...) -> None: ...
 
 class CreateRecoveryPointRequest(_message.Message):
-    __slots__ = ("full", "new_store")
+    __slots__ = ("full", "new_store", "validate_only")
     FULL_FIELD_NUMBER: _ClassVar[int]
     NEW_STORE_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
     full: bool
     new_store: bool
-    def __init__(self, full: bool = ..., new_store: bool = ...) -> None: ...
+    validate_only: bool
+    def __init__(self, full: bool = ..., new_store: bool = ..., validate_only: bool = ...) -> None: ...
 
 class CreateRecoveryPointResponse(_message.Message):
     __slots__ = ("point",)

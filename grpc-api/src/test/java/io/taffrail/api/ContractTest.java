@@ -124,7 +124,10 @@ class ContractTest {
                         "AlterAccess",
                         "DescribeAccess",
                         "CheckAccess",
-                        "DescribeCaller");
+                        "DescribeCaller",
+                        "ListRecoveryPoints",
+                        "CreateRecoveryPoint",
+                        "RestoreCluster");
     }
 
     @Test

@@ -70,7 +70,9 @@ record PointChoice(
 
     private Optional<Instant> time() {
         return request.hasTime()
-                ? Optional.of(Instant.ofEpochSecond(request.getTime().getSeconds()))
+                ? Optional.of(
+                        Instant.ofEpochSecond(
+                                request.getTime().getSeconds(), request.getTime().getNanos()))
                 : Optional.empty();
     }
 
@@ -124,7 +126,7 @@ record PointChoice(
                                     older.isEmpty()
                                             ? "There is no older one"
                                             : "Try the one before it with --at "
-                                                    + older.get(0).time(),
+                                                    + exactly(older.get(0)),
                                     e.getMessage()));
         }
     }
@@ -158,7 +160,7 @@ record PointChoice(
                                                     StatusTranslator.toException(
                                                             LogFailure.of(
                                                                             LogError.TOPIC_EXISTS,
-                                                                            "topic '%s' exists, so it cannot be restored. To go back to its former records, delete it, and choose the time with --at"
+                                                                            "topic '%s' exists, so it cannot be restored. To read its former records, rehearse a restore with --at in another cluster"
                                                                                     .formatted(
                                                                                             request
                                                                                                     .getTopic()))
@@ -263,13 +265,14 @@ record PointChoice(
                         whole -> {
                             // The advice comes first, because long messages are shortened.
                             throw StoreAdmission.refusal(
-                                    "the recovery point of %s lacks records. Put the objects back, or give them up with --accept-loss%s. It lacks %s%s"
+                                    "the point of %s lacks records. Put them back%s, or drop all up to them with --accept-loss. It lacks %s%s"
                                             .formatted(
                                                     chosen.point().time(),
                                                     whole.map(
                                                                     point ->
-                                                                            ", or restore the newest whole point with --at "
-                                                                                    + point.time())
+                                                                            ", take the last whole point with --at "
+                                                                                    + exactly(
+                                                                                            point))
                                                             .orElse(""),
                                                     holes.get(0),
                                                     holes.size() == 1
@@ -364,5 +367,10 @@ record PointChoice(
             }
             return false; // the point does not need that manifest
         }
+    }
+
+    /** Returns the value of --at for a point, also if the next one is of the same second. */
+    static Instant exactly(BackupPoint point) {
+        return Instant.ofEpochMilli(point.timeMs());
     }
 }

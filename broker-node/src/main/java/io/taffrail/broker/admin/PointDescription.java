@@ -11,6 +11,7 @@ import io.taffrail.api.internal.v1.PointTopic;
 import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.api.v1.RestoreClusterResponse;
 import io.taffrail.api.v1.TopicOfPoint;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.util.ArrayList;
@@ -62,7 +63,15 @@ final class PointDescription {
         plan.holes().stream()
                 .limit(NAMED_LOSSES)
                 .forEach(
-                        hole -> response.addLosses(hole + ". The partition will begin after them"));
+                        hole ->
+                                response.addLosses(
+                                        hole
+                                                + ". The partition will begin after them, so all its records below offset "
+                                                + hole.endOffset()
+                                                + " are lost"
+                                                + (TopicEntry.isInternal(hole.topic())
+                                                        ? ", and with them some of the positions and queues. Check 'taffrail group list' and 'taffrail queue list' afterwards"
+                                                        : "")));
         if (!fewer.isEmpty()) {
             response.addWarnings(
                     "this cluster has only %d live %s, so %s will have fewer replicas than before"

@@ -102,6 +102,11 @@ final class RecoveryPointMethods {
 
     CompletableFuture<CreateRecoveryPointResponse> create(CreateRecoveryPointRequest request) {
         requireLevel();
+        if (request.getValidateOnly()) {
+            return admission
+                    .admit(true, request.getNewStore(), CallDeadline.remaining(COMMAND_AT_MOST))
+                    .thenApply(usable -> CreateRecoveryPointResponse.getDefaultInstance());
+        }
         return backups.takePoint()
                 .apply(
                         TakePointRequest.newBuilder()
@@ -147,7 +152,7 @@ final class RecoveryPointMethods {
                     "must be the id of a cluster, as 'taffrail backup list' shows it");
         }
         if (request.getTime().getSeconds() < 0
-                || request.getTime().getSeconds() > Instant.MAX.getEpochSecond()) {
+                || request.getTime().getSeconds() >= Instant.MAX.getEpochSecond() - 2) {
             throw InvalidArgument.of("time", "must be a time from 1970 on");
         }
         if (request.getForce() && !request.getTakeOver()) {
@@ -256,7 +261,7 @@ final class RecoveryPointMethods {
                                             point ->
                                                     response.addWarnings(
                                                             "an earlier topic had this name. To restore that one instead, give --at "
-                                                                    + point.time())))
+                                                                    + PointChoice.exactly(point))))
                     .thenCompose(searched -> choice.withLaterUploads(chosen))
                     .thenAccept(
                             topics -> {

@@ -43,6 +43,11 @@ public record BackupEnvironment(
         return UUID.fromString(node.cluster().clusterId());
     }
 
+    /** Throws a refusal if a copy of this cluster writes to the store. Blocks. */
+    void requireOnlyWriter() throws StoreException {
+        store().requireOnlyWriter(clusterId(), () -> image().tiers().backups().attempt().number());
+    }
+
     MetadataImage image() {
         return node.cluster().image();
     }

@@ -28,6 +28,11 @@ final class BackupExpiry {
 
     private static final Duration COMMAND_EVERY = Duration.ofSeconds(1);
 
+    /**
+     * Long enough for an alert, although the next point is whole again. The earlier ones are not.
+     */
+    private static final Duration LOSS_SHOWN_FOR = Duration.ofHours(1);
+
     /** Objects of a point that a sweep has not found. */
     record Loss(BackupPoint point, Set<BackupObjectName> objects) {}
 
@@ -36,6 +41,7 @@ final class BackupExpiry {
     private final Duration retention;
     private final Trouble trouble;
     private volatile Optional<Loss> loss = Optional.empty();
+    private long lossNanos;
     private long commandNanos;
     private long sweepNanos;
     private boolean busy;
@@ -112,7 +118,10 @@ final class BackupExpiry {
         busy = true;
         node.run(
                 node.uploaders(),
-                work,
+                () -> {
+                    environment.requireOnlyWriter();
+                    return work.run();
+                },
                 result -> {
                     busy = false;
                     trouble.succeeded();
@@ -131,8 +140,12 @@ final class BackupExpiry {
     private void onSwept(BackupPoint newest, Optional<Set<BackupObjectName>> missing) {
         sweepNanos =
                 node.clock().nanoTime() + Math.min(SWEEP_EVERY.toNanos(), retention.toNanos() / 4);
-        loss = missing.map(objects -> new Loss(newest, objects));
-        if (loss.isPresent()) {
+        if (missing.isEmpty() && node.clock().nanoTime() - lossNanos > LOSS_SHOWN_FOR.toNanos()) {
+            loss = Optional.empty();
+        }
+        if (missing.isPresent()) {
+            loss = Optional.of(new Loss(newest, missing.get()));
+            lossNanos = node.clock().nanoTime();
             LOG.warn(
                     "objects of the recovery point of {} are missing in {}. The next point copies their records again",
                     newest.time(),
@@ -140,7 +153,7 @@ final class BackupExpiry {
         }
     }
 
-    /** Returns what the last sweep has missed. */
+    /** Returns what a recent sweep has missed. */
     Optional<Loss> loss() {
         return loss;
     }

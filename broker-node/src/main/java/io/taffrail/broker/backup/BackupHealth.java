@@ -4,9 +4,11 @@ package io.taffrail.broker.backup;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.model.tier.Backups;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -54,12 +56,23 @@ public final class BackupHealth {
         long sinceMs =
                 backups.newest()
                         .map(BackupPoint::timeMs)
+                        .or(() -> onlyOrigin(backups).map(origin -> origin.point().timeMs()))
                         .orElse(backups.attempt().sinceMs().orElse(wantedSinceMs));
         return sinceMs == NEVER
                 ? Optional.empty()
                 : Optional.of(
                         Duration.ofMillis(
                                 Math.max(0, environment.node().clock().wallMs() - sinceMs)));
+    }
+
+    /** Returns the restored point of a take-over that takes no regular ones. */
+    private Optional<BackupChange.Origin> onlyOrigin(Backups backups) {
+        return backups.origin()
+                .filter(
+                        origin ->
+                                !origin.isRehearsal()
+                                        && backups.keepsOrigin()
+                                        && environment.settings().interval().isEmpty());
     }
 
     public List<HealthProblem> problems() {
@@ -70,7 +83,7 @@ public final class BackupHealth {
                                 failures,
                                 true,
                                 HealthKind.RESTORE_DAMAGED,
-                                "Put the object back from a copy of the store. If there is none, repeat the restore with --accept-loss"),
+                                "Put the object back from a copy of the store. If there is none, repeat the restore with --accept-loss, which also drops all older records of that partition"),
                         failedFill(
                                 failures,
                                 false,
@@ -205,14 +218,22 @@ public final class BackupHealth {
 
     private Optional<HealthProblem> turnedOff(Backups backups) {
         return backups.newest()
+                .map(BackupPoint::timeMs)
+                .or(
+                        () ->
+                                onlyOrigin(backups)
+                                        .map(
+                                                origin ->
+                                                        origin.createdMs()
+                                                                .orElse(origin.point().timeMs())))
                 .filter(any -> environment.settings().interval().isEmpty())
                 .map(
-                        point ->
+                        sinceMs ->
                                 HealthKind.BACKUP_OFF.problem(
                                         "broker %d takes no regular backups, because it has no backup.interval.ms"
                                                 .formatted(environment.node().brokerId()),
                                         "the last recovery point will be deleted at "
-                                                + point.time()
+                                                + Instant.ofEpochSecond(sinceMs / 1_000)
                                                         .plusSeconds(
                                                                 environment
                                                                         .settings()

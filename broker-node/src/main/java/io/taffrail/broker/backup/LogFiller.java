@@ -213,7 +213,10 @@ public final class LogFiller implements ReplicaBackups.Filler {
 
     List<Failure> failures() {
         synchronized (failures) {
-            return List.copyOf(failures.values());
+            return failures.entrySet().stream()
+                    .filter(each -> !isOver(each.getKey()))
+                    .map(Map.Entry::getValue)
+                    .toList();
         }
     }
 

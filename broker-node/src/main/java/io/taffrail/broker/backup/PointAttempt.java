@@ -104,6 +104,9 @@ final class PointAttempt {
 
     private UUID requireOwner() throws StoreException {
         environment.store().requireOwner(environment.clusterId());
+        if (!isFull) {
+            environment.requireOnlyWriter();
+        }
         return environment.clusterId();
     }
 

@@ -3,6 +3,8 @@ package io.taffrail.broker.config;
 
 import io.taffrail.broker.backup.BackupSettings;
 import io.taffrail.model.tier.Backups;
+import io.taffrail.tier.store.StoreSettings;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +37,23 @@ final class BackupKeys {
             problems.add(
                     values.describe(INTERVAL)
                             + ", but tier.store is not set, so the backups would be lost with data.dir: set it to s3://bucket/prefix, or to a directory on another disk");
+        }
+        if (values.sound(ConfigTable.DATA_DIR)
+                && values.get(TierKeys.STORE)
+                        .filter(
+                                store ->
+                                        !StoreSettings.isUrl(store)
+                                                && Path.of(store)
+                                                        .toAbsolutePath()
+                                                        .normalize()
+                                                        .startsWith(
+                                                                values.get(ConfigTable.DATA_DIR)
+                                                                        .toAbsolutePath()
+                                                                        .normalize()))
+                        .isPresent()) {
+            problems.add(
+                    values.describe(INTERVAL)
+                            + ", but tier.store is inside data.dir, so the backups would be lost with it: choose a bucket, or a directory on another disk");
         }
         if (values.get(RETENTION).dividedBy(values.get(INTERVAL).get()) > Backups.MAX_POINTS) {
             problems.add(

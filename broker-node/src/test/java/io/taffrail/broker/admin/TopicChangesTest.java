@@ -157,7 +157,7 @@ class TopicChangesTest {
                                         .build())
                         .getConfigsList();
 
-        assertThat(configs).extracting(ConfigEntry::getName).isSorted().hasSize(18);
+        assertThat(configs).extracting(ConfigEntry::getName).isSorted().hasSize(19);
         ConfigEntry own = config(configs, "max.message.bytes");
         assertThat(own.getValue()).isEqualTo("2000");
         assertThat(own.getInheritedValue()).isEqualTo("1048576");
@@ -185,7 +185,7 @@ class TopicChangesTest {
                                                 .addUnsetConfigs("flush")
                                                 .build())
                                 .getConfigsCount())
-                .isEqualTo(18);
+                .isEqualTo(19);
     }
 
     @Test

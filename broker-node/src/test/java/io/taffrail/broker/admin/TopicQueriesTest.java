@@ -181,7 +181,7 @@ class TopicQueriesTest {
                 .containsExactly(2);
         assertThat(second.getNextPageToken()).isEmpty();
         assertThat(second.getTopic().getPartitionCount()).isEqualTo(3);
-        assertThat(second.getTopic().getConfigsCount()).isEqualTo(18);
+        assertThat(second.getTopic().getConfigsCount()).isEqualTo(19);
     }
 
     @Test

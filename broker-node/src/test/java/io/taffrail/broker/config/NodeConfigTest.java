@@ -360,6 +360,10 @@ final class NodeConfigTest {
                 .singleElement()
                 .asString()
                 .contains("tier.store is not set");
+        assertThat(problems("backup.interval.ms=5m", "data.dir=/d", "tier.store=/d/store"))
+                .singleElement()
+                .asString()
+                .contains("inside data.dir");
         assertThat(problems("tier.store=/mnt/store", "backup.interval.ms=1s"))
                 .singleElement()
                 .asString()

@@ -2,9 +2,6 @@
 package io.taffrail.cli.backup;
 
 import com.google.common.collect.Lists;
-import io.taffrail.api.v1.ClusterBackups;
-import io.taffrail.api.v1.ListRecoveryPointsResponse;
-import io.taffrail.api.v1.RecoveryPoint;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
@@ -13,11 +10,14 @@ import io.taffrail.cli.Table;
 import io.taffrail.cli.tier.BucketOptions;
 import io.taffrail.cli.tier.StoreReader;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.tier.backup.BackupStore;
 import io.taffrail.tier.backup.Series;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -51,22 +51,20 @@ final class ListCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        ListRecoveryPointsResponse all = list();
+        List<RecoveryPoint> all = list();
         Table table = new Table("TIME", "AGE", "CLUSTER", "TAKEN OVER BY");
         table.omitIfEmpty("TAKEN OVER BY");
-        for (ClusterBackups cluster : Lists.reverse(all.getClustersList())) {
-            for (RecoveryPoint point : Lists.reverse(cluster.getPointsList())) {
-                table.row(
-                        PointOptions.timeOf(point),
-                        PointOptions.ageOf(point),
-                        cluster.getClusterId(),
-                        cluster.getTakenOverBy());
-                if (output.json()) {
-                    printJson(cluster, point);
-                }
+        for (RecoveryPoint point : Lists.reverse(all)) {
+            table.row(
+                    point.time(),
+                    PointOptions.ageOf(point),
+                    point.clusterId(),
+                    point.takenOverBy());
+            if (output.json()) {
+                printJson(point);
             }
         }
-        if (all.getClustersCount() == 0) {
+        if (all.isEmpty()) {
             streams.err()
                     .println(
                             (location == null ? "the cluster's store" : location)
@@ -77,7 +75,7 @@ final class ListCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private ListRecoveryPointsResponse list() throws IOException {
+    private List<RecoveryPoint> list() throws IOException {
         if (location == null) {
             bucket.requireNone();
             try (TaffrailClient client = connection.open(Duration.ofMinutes(1))) {
@@ -85,17 +83,29 @@ final class ListCommand implements Callable<Integer> {
             }
         }
         try (StoreReader reader = bucket.open(location)) {
-            return Series.describe(reader.readBackups(BackupStore::allSeries));
+            return Series.withPoints(reader.readBackups(BackupStore::allSeries)).stream()
+                    .flatMap(
+                            series ->
+                                    series.points().stream()
+                                            .map(
+                                                    point ->
+                                                            PointOptions.shown(
+                                                                    point,
+                                                                    series.successors().stream()
+                                                                            .findFirst()
+                                                                            .map(UUID::toString)
+                                                                            .orElse(""))))
+                    .toList();
         }
     }
 
-    private void printJson(ClusterBackups cluster, RecoveryPoint point) throws IOException {
+    private void printJson(RecoveryPoint point) throws IOException {
         JsonLines.print(
                 streams.out(),
                 json -> {
                     PointOptions.write(json, point);
-                    if (!cluster.getTakenOverBy().isEmpty()) {
-                        json.writeStringField("takenOverBy", cluster.getTakenOverBy());
+                    if (!point.takenOverBy().isEmpty()) {
+                        json.writeStringField("takenOverBy", point.takenOverBy());
                     }
                 });
     }

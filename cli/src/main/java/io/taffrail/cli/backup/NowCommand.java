@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.backup;
 
-import io.taffrail.api.v1.CreateRecoveryPointRequest;
-import io.taffrail.api.v1.RecoveryPoint;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Units;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.client.control.RemoteAdmin;
 import java.io.IOException;
 import java.time.Duration;
@@ -66,17 +65,11 @@ final class NowCommand implements Callable<Integer> {
                 connection.open(Duration.ofSeconds(Math.max(1, timeoutSeconds)))) {
             RecoveryPoint point =
                     TaffrailClient.await(
-                            RemoteAdmin.of(client.admin())
-                                    .backups()
-                                    .create(
-                                            CreateRecoveryPointRequest.newBuilder()
-                                                    .setFull(full)
-                                                    .setNewStore(newStore)
-                                                    .build()));
+                            RemoteAdmin.of(client.admin()).backups().create(full, newStore));
             if (output.json()) {
                 JsonLines.print(streams.out(), json -> PointOptions.write(json, point));
             }
-            streams.err().println("stored the recovery point of " + PointOptions.timeOf(point));
+            streams.err().println("stored the recovery point of " + point.time());
         }
         return ExitCode.OK;
     }

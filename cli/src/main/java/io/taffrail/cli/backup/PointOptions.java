@@ -2,10 +2,11 @@
 package io.taffrail.cli.backup;
 
 import com.fasterxml.jackson.core.JsonGenerator;
-import io.taffrail.api.v1.RecoveryPoint;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Table;
+import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.model.Clock;
+import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.model.tier.TierId;
 import java.io.IOException;
 import java.time.Duration;
@@ -42,19 +43,23 @@ final class PointOptions {
         return Optional.ofNullable(at);
     }
 
-    static Instant timeOf(RecoveryPoint point) {
-        return Instant.ofEpochSecond(point.getTime().getSeconds());
+    static RecoveryPoint shown(BackupPoint point, String takenOverBy) {
+        return new RecoveryPoint(
+                point.clusterId().toString(),
+                point.number(),
+                Instant.ofEpochSecond(point.seconds()),
+                takenOverBy);
     }
 
     static String ageOf(RecoveryPoint point) {
         return Table.time(
                 Duration.ofMillis(
-                        Math.max(0, Clock.SYSTEM.wallMs() - timeOf(point).toEpochMilli())));
+                        Math.max(0, Clock.SYSTEM.wallMs() - point.time().toEpochMilli())));
     }
 
     static void write(JsonGenerator json, RecoveryPoint point) throws IOException {
-        json.writeStringField("clusterId", point.getClusterId());
-        json.writeStringField("time", timeOf(point).toString());
+        json.writeStringField("clusterId", point.clusterId());
+        json.writeStringField("time", point.time().toString());
     }
 
     static final class ClusterId implements ITypeConverter<UUID> {

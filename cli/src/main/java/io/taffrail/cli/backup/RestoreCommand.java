@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.backup;
 
-import io.taffrail.api.v1.RecoveryPoint;
-import io.taffrail.api.v1.RestoreClusterRequest;
-import io.taffrail.api.v1.RestoreClusterResponse;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Confirmation;
 import io.taffrail.cli.Connection;
@@ -15,6 +12,9 @@ import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.ClusterRestore;
+import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
@@ -23,6 +23,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
@@ -53,7 +55,7 @@ public final class RestoreCommand implements Callable<Integer> {
     private boolean takeOver;
 
     @Option(
-            names = "--topic",
+            names = {"-t", "--topic"},
             paramLabel = "NAME",
             converter = TopicName.class,
             description =
@@ -99,12 +101,12 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException, InterruptedException {
-        RestoreClusterRequest request = request();
+        ClusterRestore request = request();
         var unused =
                 connection.ask(
                         admin -> admin.cluster().describe()); // fails soon if there is no cluster
-        Reply<RestoreClusterResponse> plan = send(request.toBuilder().setValidateOnly(true));
-        if (topic != null && !plan.value().getResumed()) {
+        Reply<ClusterRestore.Plan> plan = send(calls -> calls.plan(request), "Nothing was changed");
+        if (topic != null && !plan.value().resumed()) {
             requireNoQueue();
         }
         RestoreReport report = new RestoreReport(streams, request, plan.value());
@@ -121,17 +123,17 @@ public final class RestoreCommand implements Callable<Integer> {
         if (!yes) {
             Confirmation.requireAlways(streams, "Restore?", "--yes");
         }
-        RecoveryPoint point = plan.value().getPoint();
-        Reply<RestoreClusterResponse> done =
+        RecoveryPoint point = plan.value().point();
+        Reply<ClusterRestore.Plan> done =
                 send(
-                        request.toBuilder()
-                                .setNumber(point.getNumber())
-                                .setClusterId(topic == null ? point.getClusterId() : ""));
-        done.value().getLossesList().stream()
-                .filter(loss -> !plan.value().getLossesList().contains(loss))
+                        calls -> calls.restore(request, point),
+                        "The restore may have begun. Repeat this command to continue it");
+        done.value().losses().stream()
+                .filter(loss -> !plan.value().losses().contains(loss))
                 .forEach(streams.err()::warn);
         try (TaffrailClient client = connection.open()) {
-            new RestoreProgress(streams, RemoteAdmin.of(client.admin()).backups()).await();
+            new RestoreProgress(streams, RemoteAdmin.of(client.admin()).backups())
+                    .await(acceptLoss);
         }
         report.conclude();
         return ExitCode.OK;
@@ -153,7 +155,7 @@ public final class RestoreCommand implements Callable<Integer> {
         }
     }
 
-    private RestoreClusterRequest request() {
+    private ClusterRestore request() {
         if (force && !takeOver) {
             throw new ParameterException(spec.commandLine(), "--force needs --take-over");
         }
@@ -162,34 +164,29 @@ public final class RestoreCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--topic uses the points of this cluster, so it excludes --take-over and --from");
         }
-        RestoreClusterRequest.Builder request =
-                RestoreClusterRequest.newBuilder()
-                        .setTopic(topic == null ? "" : topic)
-                        .setTakeOver(takeOver)
-                        .setForce(force)
-                        .setAcceptLoss(acceptLoss)
-                        .setWithoutRetention(withoutRetention);
-        choice.from().map(UUID::toString).ifPresent(request::setClusterId);
-        choice.at().ifPresent(time -> request.getTimeBuilder().setSeconds(time.getEpochSecond()));
-        return request.build();
+        return new ClusterRestore(
+                choice.from().map(UUID::toString).orElse(""),
+                choice.at(),
+                topic == null ? "" : topic,
+                takeOver,
+                force,
+                acceptLoss,
+                withoutRetention);
     }
 
-    private Reply<RestoreClusterResponse> send(RestoreClusterRequest.Builder request)
+    private Reply<ClusterRestore.Plan> send(
+            Function<BackupCalls, CompletableFuture<Reply<ClusterRestore.Plan>>> call,
+            String noteOnFailure)
             throws CommandFailedException {
         try (TaffrailClient client =
                 connection.open(Duration.ofSeconds(Math.max(1, timeoutSeconds)))) {
-            return TaffrailClient.await(
-                    RemoteAdmin.of(client.admin()).backups().restore(request.build()));
+            return TaffrailClient.await(call.apply(RemoteAdmin.of(client.admin()).backups()));
         } catch (TaffrailException e) {
             if (e.is(LogError.TOPIC_EXISTS)) {
                 throw new CommandFailedException(
                         e.getMessage()); // the usual advice is about 'topic create'
             }
-            throw CommandFailedException.withNote(
-                    e,
-                    request.getValidateOnly()
-                            ? "Nothing was changed"
-                            : "The restore may have begun. Repeat this command to continue it");
+            throw CommandFailedException.withNote(e, noteOnFailure);
         }
     }
 }

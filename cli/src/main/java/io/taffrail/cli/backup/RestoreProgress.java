@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.backup;
 
-import io.taffrail.api.HealthKind;
-import io.taffrail.api.v1.DescribeClusterResponse;
-import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.ProgressLine;
@@ -23,6 +20,8 @@ final class RestoreProgress {
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final Duration LINE_EVERY = Duration.ofSeconds(30);
 
+    private static final Duration FORMER_DAMAGE = Duration.ofSeconds(15);
+
     private final Streams streams;
     private final BackupCalls calls;
     private final ProgressLine line;
@@ -35,10 +34,14 @@ final class RestoreProgress {
         this.line = new ProgressLine(streams);
     }
 
-    /** Returns when all partitions work. Fails if a broker has met a damaged object. */
-    void await() throws CommandFailedException, InterruptedException {
+    /**
+     * Returns when all partitions work. Fails if a broker has met a damaged object.
+     *
+     * @param hasAcceptedLoss whether brokers may still report damage that no longer counts
+     */
+    void await(boolean hasAcceptedLoss) throws CommandFailedException, InterruptedException {
         try {
-            while (!isDone()) {
+            while (!isDone(hasAcceptedLoss && line.elapsedNanos() < FORMER_DAMAGE.toNanos())) {
                 TimeUnit.MILLISECONDS.sleep(PAUSE.toMillis());
             }
         } finally {
@@ -46,40 +49,39 @@ final class RestoreProgress {
         }
     }
 
-    private boolean isDone() throws CommandFailedException {
-        DescribeClusterResponse cluster;
+    private boolean isDone(boolean overlooksDamage) throws CommandFailedException {
+        BackupCalls.State cluster;
         try {
-            cluster = TaffrailClient.await(calls.progress());
+            cluster = TaffrailClient.await(calls.state(true));
         } catch (TaffrailException e) {
             throw CommandFailedException.withNote(
                     e, "The brokers go on with the restore. Repeat this command to wait for it");
         }
-        int left = cluster.getBackup().getRestoringPartitionCount();
+        int left = cluster.restoringPartitions();
         // A broker that lags may not know of the restore yet.
         if (left == 0
-                && cluster.getVerdict().getProblemsList().stream()
-                        .noneMatch(problem -> is(problem, HealthKind.RESTORE_INCOMPLETE))) {
+                && cluster.problems().stream()
+                        .noneMatch(problem -> problem.isIncompleteRestore())) {
             return true;
         }
-        for (HealthProblem problem : cluster.getVerdict().getProblemsList()) {
-            String text = problem.getSummary() + ": " + problem.getAdvice();
-            if (is(problem, HealthKind.RESTORE_DAMAGED)) {
+        for (BackupCalls.Problem problem : cluster.problems()) {
+            String text = problem.text();
+            if (problem.isDamagedRestore()) {
+                if (overlooksDamage) {
+                    continue;
+                }
                 throw new CommandFailedException(
                         text + ". The brokers go on with the other partitions");
             }
-            if (!is(problem, HealthKind.RESTORE_INCOMPLETE)
-                    && !is(problem, HealthKind.BACKUP_OLD)
-                    && reported.add(problem.getKind())) {
+            if (!problem.isIncompleteRestore()
+                    && !problem.isOldBackup()
+                    && reported.add(problem.kind())) {
                 line.end();
                 streams.err().warn(text);
             }
         }
         show("waiting for the records of " + Plural.of(left, "partition"));
         return false;
-    }
-
-    private static boolean is(HealthProblem problem, HealthKind kind) {
-        return problem.getKind().equals(kind.label());
     }
 
     private void show(String text) {

@@ -1,50 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.backup;
 
-import io.taffrail.api.v1.RecoveryPoint;
-import io.taffrail.api.v1.RestoreClusterRequest;
-import io.taffrail.api.v1.RestoreClusterResponse;
-import io.taffrail.api.v1.TopicOfPoint;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.StandardError;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
-import java.util.stream.IntStream;
+import io.taffrail.client.control.ClusterRestore;
+import io.taffrail.client.control.RecoveryPoint;
 
 /** Words about a restore, before and after it. */
-record RestoreReport(Streams streams, RestoreClusterRequest request, RestoreClusterResponse plan) {
+record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Plan plan) {
     Table table() {
         Table table =
                 new Table("TOPIC", "PARTITIONS", "REPLICAS", "OFFSETS", "BYTES TO FETCH", "NOTES");
         table.omitIfEmpty("NOTES");
-        for (TopicOfPoint topic : plan.getTopicsList()) {
-            long offsets =
-                    IntStream.range(0, topic.getEndOffsetsCount())
-                            .mapToLong(i -> topic.getEndOffsets(i) - topic.getStartOffsets(i))
-                            .sum();
+        for (ClusterRestore.Topic topic : plan.topics()) {
             table.row(
-                    topic.getTopic(),
-                    topic.getEndOffsetsCount(),
-                    topic.getReplicationFactor(),
-                    offsets,
-                    topic.getFetchedBytes(),
-                    topic.getExcluded() ? "returns empty: backup.enable=false" : "");
+                    topic.name(),
+                    topic.partitions(),
+                    topic.replicas(),
+                    topic.offsets(),
+                    topic.fetchedBytes(),
+                    topic.excluded() ? "returns empty: backup.enable=false" : "");
         }
         return table;
     }
 
     private boolean isOfTopic() {
-        return !request.getTopic().isEmpty();
+        return !request.topic().isEmpty();
     }
 
     void explain() {
-        RecoveryPoint point = plan.getPoint();
+        RecoveryPoint point = plan.point();
         StandardError err = streams.err();
         err.println(
                 "This %s back to %s, %s ago. Later records are not restored."
                         .formatted(
-                                plan.getResumed() ? "continues the restore that goes" : "goes",
-                                PointOptions.timeOf(point),
+                                plan.resumed() ? "continues the restore that goes" : "goes",
+                                point.time(),
                                 PointOptions.ageOf(point)));
         if (isOfTopic()) {
             err.println(
@@ -53,17 +46,17 @@ record RestoreReport(Streams streams, RestoreClusterRequest request, RestoreClus
             err.println(
                     "It also restores the positions of groups, queues, %s and %s."
                             .formatted(
-                                    Plural.of(plan.getUserCount(), "user"),
-                                    Plural.of(plan.getRuleCount(), "rule")));
+                                    Plural.of(plan.users(), "user"),
+                                    Plural.of(plan.rules(), "rule")));
             err.println(
-                    request.getTakeOver()
+                    request.takeOver()
                             ? "This cluster takes over from the cluster %s."
-                                    .formatted(point.getClusterId())
+                                    .formatted(point.clusterId())
                             : "This is a rehearsal of the cluster %s: it never writes to the store, and cannot become a take-over."
-                                    .formatted(point.getClusterId()));
+                                    .formatted(point.clusterId()));
         }
-        plan.getLossesList().forEach(err::warn);
-        plan.getWarningsList().forEach(err::warn);
+        plan.losses().forEach(err::warn);
+        plan.warnings().forEach(err::warn);
     }
 
     void conclude() {
@@ -72,8 +65,8 @@ record RestoreReport(Streams streams, RestoreClusterRequest request, RestoreClus
                         "restored %s as of %s"
                                 .formatted(
                                         isOfTopic()
-                                                ? "the topic '" + request.getTopic() + "'"
-                                                : Plural.of(plan.getTopicsCount(), "topic"),
-                                        PointOptions.timeOf(plan.getPoint())));
+                                                ? "the topic '" + request.topic() + "'"
+                                                : Plural.of(plan.topics().size(), "topic"),
+                                        plan.point().time()));
     }
 }

@@ -3,9 +3,6 @@ package io.taffrail.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.api.BackupTranslator;
-import io.taffrail.api.internal.v1.BackupIndex;
-import io.taffrail.api.internal.v1.BackupTopic;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
@@ -15,8 +12,8 @@ import io.taffrail.cli.tier.StoreReader;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck;
 import io.taffrail.tier.backup.PointCheck.Hole;
+import io.taffrail.tier.backup.PointReport;
 import io.taffrail.tier.backup.Series;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -54,8 +51,8 @@ final class VerifyCommand implements Callable<Integer> {
                                     reader.location())
                             .upTo(choice.at())
                             .get(0);
-            BackupIndex index = reader.readBackups(backups -> backups.index(point));
-            List<Hole> holes = reader.check(point, index);
+            PointReport report = reader.check(point);
+            List<Hole> holes = report.holes();
             if (!holes.isEmpty()
                     && !reader.readBackups(backups -> backups.series(point.clusterId()))
                             .points()
@@ -64,19 +61,16 @@ final class VerifyCommand implements Callable<Integer> {
                         "the recovery point of %s has expired during the check. Check a newer one"
                                 .formatted(point.time()));
             }
-            print(point, index, holes);
+            print(point, report);
             return holes.isEmpty() ? ExitCode.OK : ExitCode.SOFTWARE;
         } catch (Series.ChoiceException e) {
             throw new CommandFailedException(e.getMessage());
         }
     }
 
-    private void print(BackupPoint point, BackupIndex index, List<Hole> holes) throws IOException {
-        List<String> excluded =
-                index.getTopicsList().stream()
-                        .filter(topic -> !topic.getPartitions(0).hasLog())
-                        .map(BackupTopic::getName)
-                        .toList();
+    private void print(BackupPoint point, PointReport report) throws IOException {
+        List<Hole> holes = report.holes();
+        List<String> excluded = report.excluded();
         if (output.json()) {
             printJson(point, holes);
         } else {
@@ -88,8 +82,8 @@ final class VerifyCommand implements Callable<Integer> {
                             .formatted(
                                     point.time(),
                                     holes.isEmpty() ? "is whole" : "lacks records",
-                                    index.getTopicsCount() - excluded.size(),
-                                    PointCheck.Part.of(index.getTopicsList()).size()));
+                                    report.topics(),
+                                    report.partitions()));
             streams.out().write((String.join("\n", lines) + "\n").getBytes(UTF_8));
         }
         if (!holes.isEmpty()) {
@@ -107,7 +101,7 @@ final class VerifyCommand implements Callable<Integer> {
         JsonLines.print(
                 streams.out(),
                 json -> {
-                    PointOptions.write(json, BackupTranslator.describe(point));
+                    PointOptions.write(json, PointOptions.shown(point, ""));
                     json.writeBooleanField("whole", holes.isEmpty());
                     json.writeArrayFieldStart("holes");
                     for (Hole hole : holes) {

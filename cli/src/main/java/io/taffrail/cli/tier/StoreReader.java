@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.tier;
 
-import io.taffrail.api.internal.v1.BackupIndex;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.backup.PointReport;
 import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.Lanes;
 import io.taffrail.tier.bucket.PartitionCheck;
@@ -63,7 +62,7 @@ public final class StoreReader implements AutoCloseable {
     }
 
     /** Downloads and checks all objects of a recovery point. */
-    public List<PointCheck.Hole> check(BackupPoint point, BackupIndex index) throws StoreException {
+    public PointReport check(BackupPoint point) throws StoreException {
         int downloads =
                 (int)
                         Math.max(
@@ -73,12 +72,7 @@ public final class StoreReader implements AutoCloseable {
                                         Runtime.getRuntime().maxMemory()
                                                 / 4
                                                 / BackupStore.OBJECT_BYTES));
-        return await(
-                readBackups(
-                                backups ->
-                                        PointCheck.after(
-                                                backups, point.clusterId(), threads, downloads))
-                        .holes(index.getTopicsList(), any -> true));
+        return await(readBackups(backups -> PointReport.of(backups, point, threads, downloads)));
     }
 
     /** Downloads and checks all objects of a topic. */

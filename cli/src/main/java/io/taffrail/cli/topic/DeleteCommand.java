@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
-import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.EachName;
 import io.taffrail.cli.JsonLines;
@@ -13,7 +12,6 @@ import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.TopicId;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -84,24 +82,12 @@ final class DeleteCommand implements Callable<Integer> {
     /** Never fails either. */
     private Optional<String> noteOnBackups(String name) {
         try (TaffrailClient client = connection.open(DESCRIBE_AT_MOST)) {
-            return Optional.of(
-                            (DescribeClusterResponse)
-                                    TaffrailClient.await(
-                                                    RemoteAdmin.of(client.admin())
-                                                            .cluster()
-                                                            .describe())
-                                            .message())
-                    .filter(cluster -> cluster.getBackup().hasNewest())
+            return TaffrailClient.await(RemoteAdmin.of(client.admin()).backups().state(false))
+                    .newest()
                     .map(
-                            cluster ->
-                                    "Its records up to the recovery point of %s stay in the store until that expires. To bring them back, run 'taffrail cluster restore --topic %s'"
-                                            .formatted(
-                                                    Instant.ofEpochSecond(
-                                                            cluster.getBackup()
-                                                                    .getNewest()
-                                                                    .getTime()
-                                                                    .getSeconds()),
-                                                    name));
+                            point ->
+                                    "Recovery points keep the records that they have until they expire. The newest is of %s. To bring them back, run 'taffrail cluster restore --topic %s'"
+                                            .formatted(point.time(), name));
         } catch (TaffrailException e) {
             return Optional.empty(); // the user may not describe the cluster
         }

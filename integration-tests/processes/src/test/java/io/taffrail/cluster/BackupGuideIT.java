@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -190,10 +189,10 @@ class BackupGuideIT {
     }
 
     /** Finds the topic behind one that a client has created in its place, and spares its queue. */
-    private static void undelete(String restore, NodeProcess node) throws InterruptedException {
+    private static void undelete(String restore, NodeProcess node) {
         run(node, "backup now").requireDone();
         assertThat(refusal(node, restore)).contains("topic 'orders' exists");
-        TimeUnit.SECONDS.sleep(1); // --at has whole seconds
+
         for (String line :
                 List.of(
                         "topic delete orders",
@@ -249,7 +248,7 @@ class BackupGuideIT {
         Files.delete(newestLargeObject());
         NodeProcess node = newNode();
         assertThat(refusal(node, "cluster restore --yes"))
-                .contains("restore the newest whole point with --at");
+                .contains("take the last whole point with --at");
 
         Operator.Command restore = run(node, "cluster restore --yes --accept-loss").requireDone();
 

@@ -179,6 +179,15 @@ class BackupStoreTest {
     }
 
     @Test
+    void aPointThatTheClusterHasNotAttemptedStopsIt() throws StoreException {
+        put(CLUSTER, 7, 7);
+        backups.requireOnlyWriter(CLUSTER, () -> 7);
+
+        assertThatThrownBy(() -> backups.requireOnlyWriter(CLUSTER, () -> 6))
+                .hasMessageContaining("a copy of it runs");
+    }
+
+    @Test
     void theChoiceOfAClusterIsNeverGuessed() throws IOException {
         put(CLUSTER, 1, 1);
         put(OTHER, 2, 2);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.model.tier;
 
-import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
 import java.util.UUID;
 
 /**
@@ -11,8 +13,15 @@ import java.util.UUID;
  * @param timeMs the instant, by the clock of the broker that took it
  */
 public record BackupPoint(UUID clusterId, long number, long timeMs) {
-    /** Returns the instant in whole seconds, as people see it and choose it. */
-    public Instant time() {
-        return Instant.ofEpochSecond(Math.floorDiv(timeMs, 1_000));
+    /** Returns the instant in whole seconds, as people choose it. */
+    public long seconds() {
+        return Math.floorDiv(timeMs, 1_000);
+    }
+
+    /** Returns the instant as people see it, such as 2027-01-31T12:00:00Z. */
+    public String time() {
+        return LocalDateTime.ofEpochSecond(seconds(), 0, ZoneOffset.UTC)
+                        .format(DateTimeFormatter.ISO_LOCAL_DATE_TIME)
+                + "Z";
     }
 }

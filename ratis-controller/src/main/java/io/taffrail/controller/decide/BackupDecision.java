@@ -15,6 +15,15 @@ import java.util.OptionalLong;
 
 /** Decisions on the requests of brokers about recovery points. */
 final class BackupDecision {
+    /**
+     * Numbers follow the clock, so that a cluster whose disks were set back to a snapshot uses none
+     * again.
+     */
+    private static final long MS_OF_A_NUMBER = 100;
+
+    /** Leaves room in the twelve digits of an object's name, also after a wrong clock. */
+    private static final long MAX_NUMBER = 900_000_000_000L;
+
     private BackupDecision() {}
 
     static Decision decide(Draft draft, BackupRequest request) {
@@ -57,7 +66,9 @@ final class BackupDecision {
         Attempt last = backups.attempt();
         draft.add(
                 new Attempt(
-                        last.number() + 1,
+                        Math.max(
+                                last.number() + 1,
+                                Math.min(draft.timeMs() / MS_OF_A_NUMBER, MAX_NUMBER)),
                         draft.timeMs(),
                         OptionalLong.of(last.sinceMs().orElse(draft.timeMs()))));
         return draft.accept(new Reply.Done());

@@ -12,7 +12,7 @@ import java.util.UUID;
 
 /** Request of a broker about recovery points, in a {@link TierRequest.Backup}. */
 public sealed interface BackupRequest {
-    /** Start of an attempt under the next number (B1). */
+    /** Start of an attempt under a higher number (B1). */
     record Begin() implements BackupRequest {}
 
     /** Report that the index of a point is in the store. */

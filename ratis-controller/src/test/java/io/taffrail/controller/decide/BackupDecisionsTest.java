@@ -7,6 +7,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionerType;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.tier.BackupPoint;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class BackupDecisionsTest {
@@ -78,16 +80,38 @@ class BackupDecisionsTest {
 
     @Test
     void onlyTheLatestAttemptCommitsAndTheNewestPointNeverExpires() {
-        for (long number = 1; number <= 3; number++) {
-            ask(history, new BackupRequest.Begin());
-            assertThat(refusal(new BackupRequest.Commit(point(number - 1)))).isNotEmpty();
-            assertThat(refusal(new BackupRequest.Commit(point(number)))).isEmpty();
-        }
+        long earlier = begin();
+        assertThat(refusal(new BackupRequest.Commit(point(earlier)))).isEmpty();
+        long overtaken = begin();
+        long latest = begin();
+        assertThat(refusal(new BackupRequest.Commit(point(overtaken)))).isNotEmpty();
+        assertThat(refusal(new BackupRequest.Commit(point(latest)))).isEmpty();
 
-        ask(history, new BackupRequest.Expire(99));
-        ask(history, new BackupRequest.End(2));
+        ask(history, new BackupRequest.Expire(Long.MAX_VALUE));
+        ask(history, new BackupRequest.End(overtaken));
 
-        assertThat(backups().points()).containsOnlyKeys(3L);
+        assertThat(backups().points()).containsOnlyKeys(latest);
+    }
+
+    private long begin() {
+        ask(history, new BackupRequest.Begin());
+        return backups().attempt().number();
+    }
+
+    @Test
+    void aClusterThatWasSetBackUsesNoNumberAgain() {
+        ControllerState snapshot = history.state();
+        long abandoned = LongStream.range(0, 5).map(any -> begin()).max().orElseThrow();
+        MetadataVersion at = History.at(history.commands().size());
+
+        Decision later =
+                snapshot.decide(
+                        new Command.ChangeTiers(new TierRequest.Backup(new BackupRequest.Begin())),
+                        at,
+                        60_000);
+
+        assertThat(snapshot.after(later, at).image().tiers().backups().attempt().number())
+                .isGreaterThan(abandoned);
     }
 
     @Test
@@ -142,16 +166,16 @@ class BackupDecisionsTest {
 
     @Test
     void aDeletedTopicReturnsOnlyFromAKeptPointWhichThenStays() {
-        BackupRequest undelete = restore(point(1), BackupRequest.Mode.UNDELETE, 0, true);
+        long first = begin();
+        BackupRequest undelete = restore(point(first), BackupRequest.Mode.UNDELETE, 0, true);
         assertThat(refusal(undelete)).contains("no longer keeps");
-        for (long number = 1; number <= 2; number++) {
-            ask(history, new BackupRequest.Begin());
-            ask(history, new BackupRequest.Commit(point(number)));
-        }
+        ask(history, new BackupRequest.Commit(point(first)));
+        long second = begin();
+        ask(history, new BackupRequest.Commit(point(second)));
 
         assertThat(refusal(undelete)).isEmpty();
-        ask(history, new BackupRequest.Expire(2));
+        ask(history, new BackupRequest.Expire(second));
 
-        assertThat(backups().points()).containsOnlyKeys(1L, 2L);
+        assertThat(backups().points()).containsOnlyKeys(first, second);
     }
 }

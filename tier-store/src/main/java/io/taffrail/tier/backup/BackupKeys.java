@@ -34,6 +34,11 @@ public record BackupKeys(UUID clusterId) {
         return folder() + "points/";
     }
 
+    /** Returns a key behind the indexes of all attempts up to this one. */
+    String pointsAfter(long attempt) {
+        return String.format(Locale.ROOT, "%s%012d.", points(), attempt);
+    }
+
     String markers() {
         return folder() + "taken-over/";
     }

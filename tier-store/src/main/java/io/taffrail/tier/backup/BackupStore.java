@@ -23,6 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
@@ -155,12 +156,29 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
         if (!successors.isEmpty()) {
             throw new StoreException(
                     Kind.REFUSED,
-                    "the cluster %s has restored this one with --take-over, so this one no longer stores or deletes backups. Move its clients there. If that was a mistake and the other cluster is gone, delete %s"
-                            .formatted(
-                                    successors.get(0),
-                                    describe(
-                                            new BackupKeys(clusterId).markers()
-                                                    + successors.get(0))));
+                    "the cluster %s has restored this one with --take-over, so this one no longer stores or deletes backups. Move its clients there. If that cluster is gone, stop this one, and restore a new one with --take-over --force"
+                            .formatted(successors.get(0)));
+        }
+    }
+
+    /**
+     * Throws a refusal if the store has a point of this cluster that it has not attempted. A copy
+     * of its disks has the same id, and the two would delete each other's objects (B17).
+     *
+     * @param lastAttempt returns the number of the cluster's latest attempt at present
+     */
+    public void requireOnlyWriter(UUID clusterId, LongSupplier lastAttempt) throws StoreException {
+        BackupKeys keys = new BackupKeys(clusterId);
+        Optional<BackupPoint> foreign =
+                store.list(keys.points(), keys.pointsAfter(lastAttempt.getAsLong())).stream()
+                        .flatMap(listed -> keys.pointOf(listed.key()).stream())
+                        .filter(point -> point.number() > lastAttempt.getAsLong())
+                        .findFirst();
+        if (foreign.isPresent()) {
+            throw new StoreException(
+                    Kind.REFUSED,
+                    "the store has a point of %s that this cluster has not taken: a copy of it runs, or its disks were set back. Stop the copy, and run 'taffrail backup now --full' in the original"
+                            .formatted(foreign.get().time()));
         }
     }
 

@@ -50,7 +50,8 @@ public record Series(UUID clusterId, List<BackupPoint> points, List<UUID> succes
         return response.build();
     }
 
-    private static List<Series> withPoints(List<Series> all) {
+    /** Returns the clusters that have points, that with the newest one first. */
+    public static List<Series> withPoints(List<Series> all) {
         return all.stream()
                 .filter(series -> !series.points.isEmpty())
                 .sorted(
@@ -110,7 +111,7 @@ public record Series(UUID clusterId, List<BackupPoint> points, List<UUID> succes
     public List<BackupPoint> upTo(Optional<Instant> time) throws ChoiceException {
         List<BackupPoint> found =
                 points.stream()
-                        .filter(point -> time.filter(point.time()::isAfter).isEmpty())
+                        .filter(point -> time.filter(at -> isAfter(point, at)).isEmpty())
                         .toList();
         if (found.isEmpty()) {
             throw new ChoiceException(
@@ -121,5 +122,13 @@ public record Series(UUID clusterId, List<BackupPoint> points, List<UUID> succes
                                     points.get(points.size() - 1).time()));
         }
         return found;
+    }
+
+    /** Lets a time in whole seconds cover that second, as lists show the points. */
+    private static boolean isAfter(BackupPoint point, Instant time) {
+        return (time.getNano() == 0
+                        ? Instant.ofEpochSecond(point.seconds())
+                        : Instant.ofEpochMilli(point.timeMs()))
+                .isAfter(time);
     }
 }

@@ -1,48 +1,133 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.BackupStatus;
 import io.taffrail.api.v1.CreateRecoveryPointRequest;
-import io.taffrail.api.v1.CreateRecoveryPointResponse;
 import io.taffrail.api.v1.DescribeClusterRequest;
-import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.ListRecoveryPointsRequest;
-import io.taffrail.api.v1.ListRecoveryPointsResponse;
-import io.taffrail.api.v1.RecoveryPoint;
 import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.api.v1.RestoreClusterResponse;
+import io.taffrail.api.v1.TopicOfPoint;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Calls about recovery points, for the command line. Thread-safe. */
 public final class BackupCalls {
     private final Connection connection;
 
+    /**
+     * State of the cluster's backups.
+     *
+     * @param restoringPartitions number of those that still fetch their records
+     * @param problems all of the cluster, if they were asked for
+     */
+    public record State(
+            Optional<RecoveryPoint> newest, int restoringPartitions, List<Problem> problems) {}
+
+    /** Problem with the label of its kind. */
+    public record Problem(String kind, String text) {
+        public boolean isIncompleteRestore() {
+            return kind.equals(HealthKind.RESTORE_INCOMPLETE.label());
+        }
+
+        public boolean isDamagedRestore() {
+            return kind.equals(HealthKind.RESTORE_DAMAGED.label());
+        }
+
+        public boolean isOldBackup() {
+            return kind.equals(HealthKind.BACKUP_OLD.label());
+        }
+    }
+
     BackupCalls(Connection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<ListRecoveryPointsResponse> list() {
+    /** Completes with the points of all clusters in the store, the newest first. */
+    public CompletableFuture<List<RecoveryPoint>> list() {
         return UnaryCall.read(
-                connection,
-                AdminServiceGrpc.getListRecoveryPointsMethod(),
-                ListRecoveryPointsRequest.getDefaultInstance(),
-                "cannot list the recovery points");
+                        connection,
+                        AdminServiceGrpc.getListRecoveryPointsMethod(),
+                        ListRecoveryPointsRequest.getDefaultInstance(),
+                        "cannot list the recovery points")
+                .thenApply(
+                        answer ->
+                                answer.getClustersList().stream()
+                                        .flatMap(
+                                                cluster ->
+                                                        cluster.getPointsList().stream()
+                                                                .map(
+                                                                        point ->
+                                                                                pointOf(
+                                                                                        point,
+                                                                                        cluster
+                                                                                                .getTakenOverBy())))
+                                        .toList());
     }
 
-    public CompletableFuture<RecoveryPoint> create(CreateRecoveryPointRequest request) {
+    private static RecoveryPoint pointOf(
+            io.taffrail.api.v1.RecoveryPoint point, String takenOverBy) {
+        return new RecoveryPoint(
+                point.getClusterId(),
+                point.getNumber(),
+                Instant.ofEpochSecond(point.getTime().getSeconds()),
+                takenOverBy);
+    }
+
+    public CompletableFuture<RecoveryPoint> create(boolean full, boolean newStore) {
         return UnaryCall.write(
                         connection,
                         AdminServiceGrpc.getCreateRecoveryPointMethod(),
-                        request,
+                        CreateRecoveryPointRequest.newBuilder()
+                                .setFull(full)
+                                .setNewStore(newStore)
+                                .build(),
                         "cannot back up the cluster")
-                .thenApply(CreateRecoveryPointResponse::getPoint);
+                .thenApply(answer -> pointOf(answer.getPoint(), ""));
     }
 
-    /** Is retried like a read, because a second call continues the restore of a cluster. */
-    public CompletableFuture<Reply<RestoreClusterResponse>> restore(RestoreClusterRequest request) {
+    /** Checks a restore, and changes nothing. */
+    public CompletableFuture<Reply<ClusterRestore.Plan>> plan(ClusterRestore restore) {
+        return send(requestOf(restore).setValidateOnly(true).build());
+    }
+
+    /** Restores the point that {@link #plan} has chosen. */
+    public CompletableFuture<Reply<ClusterRestore.Plan>> restore(
+            ClusterRestore restore, RecoveryPoint point) {
+        return send(
+                requestOf(restore)
+                        .setNumber(point.number())
+                        .setClusterId(restore.topic().isEmpty() ? point.clusterId() : "")
+                        .build());
+    }
+
+    private static RestoreClusterRequest.Builder requestOf(ClusterRestore restore) {
+        RestoreClusterRequest.Builder request =
+                RestoreClusterRequest.newBuilder()
+                        .setClusterId(restore.clusterId())
+                        .setTopic(restore.topic())
+                        .setTakeOver(restore.takeOver())
+                        .setForce(restore.force())
+                        .setAcceptLoss(restore.acceptLoss())
+                        .setWithoutRetention(restore.withoutRetention());
+        restore.time()
+                .ifPresent(
+                        time ->
+                                request.getTimeBuilder()
+                                        .setSeconds(time.getEpochSecond())
+                                        .setNanos(time.getNano()));
+        return request;
+    }
+
+    /** Retries the restore of a cluster like a read, because a second call continues it. */
+    private CompletableFuture<Reply<ClusterRestore.Plan>> send(RestoreClusterRequest request) {
         boolean isRepeatable = request.getValidateOnly() || request.getTopic().isEmpty();
         return (isRepeatable
                         ? UnaryCall.read(
@@ -55,17 +140,55 @@ public final class BackupCalls {
                                 AdminServiceGrpc.getRestoreClusterMethod(),
                                 request,
                                 "cannot restore"))
-                .thenApply(answer -> Reply.of(answer, Function.identity()));
+                .thenApply(answer -> Reply.of(answer, BackupCalls::planOf));
     }
 
-    /**
-     * Completes with the cluster's description, which has its health and the progress of restores.
-     */
-    public CompletableFuture<DescribeClusterResponse> progress() {
+    private static ClusterRestore.Plan planOf(RestoreClusterResponse answer) {
+        return new ClusterRestore.Plan(
+                pointOf(answer.getPoint(), ""),
+                answer.getTopicsList().stream().map(BackupCalls::topicOf).toList(),
+                answer.getUserCount(),
+                answer.getRuleCount(),
+                answer.getLossesList(),
+                answer.getWarningsList(),
+                answer.getResumed());
+    }
+
+    private static ClusterRestore.Topic topicOf(TopicOfPoint topic) {
+        long offsets =
+                IntStream.range(0, topic.getEndOffsetsCount())
+                        .mapToLong(i -> topic.getEndOffsets(i) - topic.getStartOffsets(i))
+                        .sum();
+        return new ClusterRestore.Topic(
+                topic.getTopic(),
+                topic.getEndOffsetsCount(),
+                topic.getReplicationFactor(),
+                offsets,
+                topic.getFetchedBytes(),
+                topic.getExcluded());
+    }
+
+    public CompletableFuture<State> state(boolean withProblems) {
         return UnaryCall.read(
-                connection,
-                AdminServiceGrpc.getDescribeClusterMethod(),
-                DescribeClusterRequest.newBuilder().setIncludeVerdict(true).build(),
-                "cannot describe the cluster");
+                        connection,
+                        AdminServiceGrpc.getDescribeClusterMethod(),
+                        DescribeClusterRequest.newBuilder().setIncludeVerdict(withProblems).build(),
+                        "cannot describe the cluster")
+                .thenApply(
+                        cluster ->
+                                new State(
+                                        Optional.of(cluster.getBackup())
+                                                .filter(BackupStatus::hasNewest)
+                                                .map(backup -> pointOf(backup.getNewest(), "")),
+                                        cluster.getBackup().getRestoringPartitionCount(),
+                                        cluster.getVerdict().getProblemsList().stream()
+                                                .map(
+                                                        each ->
+                                                                new Problem(
+                                                                        each.getKind(),
+                                                                        each.getSummary()
+                                                                                + ": "
+                                                                                + each.getAdvice()))
+                                                .toList()));
     }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.tier;
 
-import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.benchmark.Report;
 import io.taffrail.benchmark.Samples;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.ClusterRestore;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.tier.NumberedRecords;
 import io.taffrail.cluster.tier.TierClient;
@@ -25,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -135,16 +136,16 @@ final class DisasterPart {
     private double restore() throws Exception {
         try (TieredCluster cluster = site.start(ClusterOptions.combined(1), prefix, HEAP)) {
             BackupCalls calls = cluster.backups();
+            ClusterRestore request =
+                    new ClusterRestore("", Optional.empty(), "", false, false, false, false);
             long start = System.nanoTime();
-            TaffrailClient.await(calls.restore(RestoreClusterRequest.getDefaultInstance()));
+            TaffrailClient.await(
+                    calls.restore(
+                            request, TaffrailClient.await(calls.plan(request)).value().point()));
             double createdSeconds = Report.secondsSince(start);
             TieredCluster.await(
                     "all partitions are filled",
-                    () ->
-                            TaffrailClient.await(calls.progress())
-                                            .getBackup()
-                                            .getRestoringPartitionCount()
-                                    == 0);
+                    () -> TaffrailClient.await(calls.state(false)).restoringPartitions() == 0);
             double seconds = Report.secondsSince(start);
             site.report()
                     .note(

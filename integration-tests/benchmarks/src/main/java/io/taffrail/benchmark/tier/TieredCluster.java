@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.tier;
 
-import io.taffrail.api.v1.CreateRecoveryPointRequest;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
@@ -67,7 +66,7 @@ final class TieredCluster implements AutoCloseable {
     }
 
     CompletableFuture<?> takePoint() {
-        return backups().create(CreateRecoveryPointRequest.getDefaultInstance());
+        return backups().create(false, false);
     }
 
     /** Creates a topic, and waits until its leaders answer. Returns its tier id, if it has one. */

@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Request to restore a recovery point.
+ *
+ * @param clusterId whose points to use, or an empty text
+ * @param topic the only one to restore, or an empty text
+ */
+public record ClusterRestore(
+        String clusterId,
+        Optional<Instant> time,
+        String topic,
+        boolean takeOver,
+        boolean force,
+        boolean acceptLoss,
+        boolean withoutRetention) {
+    /**
+     * What a restore does.
+     *
+     * @param resumed whether an earlier call has begun it
+     */
+    public record Plan(
+            RecoveryPoint point,
+            List<Topic> topics,
+            int users,
+            int rules,
+            List<String> losses,
+            List<String> warnings,
+            boolean resumed) {}
+
+    /** Topic in a plan. */
+    public record Topic(
+            String name,
+            int partitions,
+            int replicas,
+            long offsets,
+            long fetchedBytes,
+            boolean excluded) {}
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import java.time.Instant;
+
+/**
+ * Backup of a cluster.
+ *
+ * @param time its instant, in whole seconds
+ * @param takenOverBy id of the cluster that has replaced this one, or an empty text
+ */
+public record RecoveryPoint(String clusterId, long number, Instant time, String takenOverBy) {}
