@@ -79,6 +79,7 @@
     <nats-server.version>2.15.3</nats-server.version> <!-- a Go module; a peer in benchmarks -->
     <seaweedfs.version>4.18</seaweedfs.version> <!-- a package of conda-forge; the S3 server of the suite tier -->
     <slf4j.version>2.0.20</slf4j.version>
+    <re2j.version>1.8</re2j.version>
     <scram.version>3.4</scram.version>
     <snakeyaml.version>2.5</snakeyaml.version> <!-- as Jackson needs it -->
     <snappy.version>1.1.10.12</snappy.version>
@@ -488,6 +489,11 @@
         <groupId>com.nimbusds</groupId>
         <artifactId>nimbus-jose-jwt</artifactId>
         <version>${nimbus.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.google.re2j</groupId>
+        <artifactId>re2j</artifactId>
+        <version>${re2j.version}</version>
       </dependency>
       <dependency>
         <groupId>com.ongres.scram</groupId>

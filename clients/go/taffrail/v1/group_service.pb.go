@@ -1444,6 +1444,7 @@ type DescribeGroupRequest struct {
 	PageSize      int32                  `protobuf:"varint,2,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string                 `protobuf:"bytes,3,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	SkipLag       bool                   `protobuf:"varint,4,opt,name=skip_lag,json=skipLag,proto3" json:"skip_lag,omitempty"`
+	Confirmed     bool                   `protobuf:"varint,5,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1506,6 +1507,13 @@ func (x *DescribeGroupRequest) GetSkipLag() bool {
 	return false
 }
 
+func (x *DescribeGroupRequest) GetConfirmed() bool {
+	if x != nil {
+		return x.Confirmed
+	}
+	return false
+}
+
 type DescribeGroupResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Group         *GroupSummary          `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
@@ -1513,6 +1521,7 @@ type DescribeGroupResponse struct {
 	Partitions    []*GroupPartition      `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	NextPageToken string                 `protobuf:"bytes,4,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	MissingTopics []string               `protobuf:"bytes,5,rep,name=missing_topics,json=missingTopics,proto3" json:"missing_topics,omitempty"`
+	Pending       []*GroupPosition       `protobuf:"bytes,6,rep,name=pending,proto3" json:"pending,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1578,6 +1587,13 @@ func (x *DescribeGroupResponse) GetNextPageToken() string {
 func (x *DescribeGroupResponse) GetMissingTopics() []string {
 	if x != nil {
 		return x.MissingTopics
+	}
+	return nil
+}
+
+func (x *DescribeGroupResponse) GetPending() []*GroupPosition {
+	if x != nil {
+		return x.Pending
 	}
 	return nil
 }
@@ -2550,13 +2566,14 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"lagRecords\x124\n" +
 	"\blag_time\x18\x02 \x01(\v2\x19.google.protobuf.DurationR\alagTime\x12'\n" +
 	"\x0fpartition_count\x18\x03 \x01(\x05R\x0epartitionCount\x126\n" +
-	"\x17unknown_partition_count\x18\x04 \x01(\x05R\x15unknownPartitionCount\"\x88\x01\n" +
+	"\x17unknown_partition_count\x18\x04 \x01(\x05R\x15unknownPartitionCount\"\xa6\x01\n" +
 	"\x14DescribeGroupRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1b\n" +
 	"\tpage_size\x18\x02 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x03 \x01(\tR\tpageToken\x12\x19\n" +
-	"\bskip_lag\x18\x04 \x01(\bR\askipLag\"\x88\x02\n" +
+	"\bskip_lag\x18\x04 \x01(\bR\askipLag\x12\x1c\n" +
+	"\tconfirmed\x18\x05 \x01(\bR\tconfirmed\"\xbe\x02\n" +
 	"\x15DescribeGroupResponse\x12/\n" +
 	"\x05group\x18\x01 \x01(\v2\x19.taffrail.v1.GroupSummaryR\x05group\x122\n" +
 	"\amembers\x18\x02 \x03(\v2\x18.taffrail.v1.GroupMemberR\amembers\x12;\n" +
@@ -2564,7 +2581,8 @@ const file_taffrail_v1_group_service_proto_rawDesc = "" +
 	"partitions\x18\x03 \x03(\v2\x1b.taffrail.v1.GroupPartitionR\n" +
 	"partitions\x12&\n" +
 	"\x0fnext_page_token\x18\x04 \x01(\tR\rnextPageToken\x12%\n" +
-	"\x0emissing_topics\x18\x05 \x03(\tR\rmissingTopics\"\x7f\n" +
+	"\x0emissing_topics\x18\x05 \x03(\tR\rmissingTopics\x124\n" +
+	"\apending\x18\x06 \x03(\v2\x1a.taffrail.v1.GroupPositionR\apending\"\x7f\n" +
 	"\vGroupMember\x12\x1b\n" +
 	"\tmember_id\x18\x01 \x01(\tR\bmemberId\x12\x1b\n" +
 	"\tclient_id\x18\x02 \x01(\tR\bclientId\x12\x18\n" +
@@ -2764,42 +2782,43 @@ var file_taffrail_v1_group_service_proto_depIdxs = []int32{
 	17, // 38: taffrail.v1.DescribeGroupResponse.group:type_name -> taffrail.v1.GroupSummary
 	21, // 39: taffrail.v1.DescribeGroupResponse.members:type_name -> taffrail.v1.GroupMember
 	22, // 40: taffrail.v1.DescribeGroupResponse.partitions:type_name -> taffrail.v1.GroupPartition
-	3,  // 41: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
-	41, // 42: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
-	42, // 43: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
-	34, // 44: taffrail.v1.GroupPartition.resume_position:type_name -> taffrail.v1.Position
-	34, // 45: taffrail.v1.GroupPartition.verbatim_position:type_name -> taffrail.v1.Position
-	35, // 46: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
-	25, // 47: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
-	3,  // 48: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
-	40, // 49: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
-	29, // 50: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
-	21, // 51: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
-	30, // 52: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
-	3,  // 53: taffrail.v1.DeleteGroupOffsetsRequest.partitions:type_name -> taffrail.v1.GroupPosition
-	9,  // 54: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
-	5,  // 55: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
-	13, // 56: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
-	15, // 57: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
-	19, // 58: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
-	23, // 59: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
-	26, // 60: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
-	28, // 61: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
-	32, // 62: taffrail.v1.GroupService.DeleteGroupOffsets:input_type -> taffrail.v1.DeleteGroupOffsetsRequest
-	12, // 63: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
-	6,  // 64: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
-	14, // 65: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
-	16, // 66: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
-	20, // 67: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
-	24, // 68: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
-	27, // 69: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
-	31, // 70: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
-	33, // 71: taffrail.v1.GroupService.DeleteGroupOffsets:output_type -> taffrail.v1.DeleteGroupOffsetsResponse
-	63, // [63:72] is the sub-list for method output_type
-	54, // [54:63] is the sub-list for method input_type
-	54, // [54:54] is the sub-list for extension type_name
-	54, // [54:54] is the sub-list for extension extendee
-	0,  // [0:54] is the sub-list for field type_name
+	3,  // 41: taffrail.v1.DescribeGroupResponse.pending:type_name -> taffrail.v1.GroupPosition
+	3,  // 42: taffrail.v1.GroupPartition.position:type_name -> taffrail.v1.GroupPosition
+	41, // 43: taffrail.v1.GroupPartition.lag_time:type_name -> google.protobuf.Duration
+	42, // 44: taffrail.v1.GroupPartition.commit_time:type_name -> google.protobuf.Timestamp
+	34, // 45: taffrail.v1.GroupPartition.resume_position:type_name -> taffrail.v1.Position
+	34, // 46: taffrail.v1.GroupPartition.verbatim_position:type_name -> taffrail.v1.Position
+	35, // 47: taffrail.v1.ResetGroupOffsetsRequest.to:type_name -> taffrail.v1.StartPosition
+	25, // 48: taffrail.v1.ResetGroupOffsetsResponse.results:type_name -> taffrail.v1.ResetResult
+	3,  // 49: taffrail.v1.ResetResult.position:type_name -> taffrail.v1.GroupPosition
+	40, // 50: taffrail.v1.ResetResult.error:type_name -> google.rpc.Status
+	29, // 51: taffrail.v1.LeaseGroupRequest.members:type_name -> taffrail.v1.LeasedMember
+	21, // 52: taffrail.v1.LeasedMember.member:type_name -> taffrail.v1.GroupMember
+	30, // 53: taffrail.v1.LeasedMember.owned:type_name -> taffrail.v1.OwnedPartitions
+	3,  // 54: taffrail.v1.DeleteGroupOffsetsRequest.partitions:type_name -> taffrail.v1.GroupPosition
+	9,  // 55: taffrail.v1.GroupService.Consume:input_type -> taffrail.v1.ConsumeRequest
+	5,  // 56: taffrail.v1.GroupService.Join:input_type -> taffrail.v1.JoinRequest
+	13, // 57: taffrail.v1.GroupService.Commit:input_type -> taffrail.v1.CommitRequest
+	15, // 58: taffrail.v1.GroupService.ListGroups:input_type -> taffrail.v1.ListGroupsRequest
+	19, // 59: taffrail.v1.GroupService.DescribeGroup:input_type -> taffrail.v1.DescribeGroupRequest
+	23, // 60: taffrail.v1.GroupService.ResetGroupOffsets:input_type -> taffrail.v1.ResetGroupOffsetsRequest
+	26, // 61: taffrail.v1.GroupService.DeleteGroup:input_type -> taffrail.v1.DeleteGroupRequest
+	28, // 62: taffrail.v1.GroupService.LeaseGroup:input_type -> taffrail.v1.LeaseGroupRequest
+	32, // 63: taffrail.v1.GroupService.DeleteGroupOffsets:input_type -> taffrail.v1.DeleteGroupOffsetsRequest
+	12, // 64: taffrail.v1.GroupService.Consume:output_type -> taffrail.v1.ConsumeResponse
+	6,  // 65: taffrail.v1.GroupService.Join:output_type -> taffrail.v1.JoinResponse
+	14, // 66: taffrail.v1.GroupService.Commit:output_type -> taffrail.v1.CommitResponse
+	16, // 67: taffrail.v1.GroupService.ListGroups:output_type -> taffrail.v1.ListGroupsResponse
+	20, // 68: taffrail.v1.GroupService.DescribeGroup:output_type -> taffrail.v1.DescribeGroupResponse
+	24, // 69: taffrail.v1.GroupService.ResetGroupOffsets:output_type -> taffrail.v1.ResetGroupOffsetsResponse
+	27, // 70: taffrail.v1.GroupService.DeleteGroup:output_type -> taffrail.v1.DeleteGroupResponse
+	31, // 71: taffrail.v1.GroupService.LeaseGroup:output_type -> taffrail.v1.LeaseGroupResponse
+	33, // 72: taffrail.v1.GroupService.DeleteGroupOffsets:output_type -> taffrail.v1.DeleteGroupOffsetsResponse
+	64, // [64:73] is the sub-list for method output_type
+	55, // [55:64] is the sub-list for method input_type
+	55, // [55:55] is the sub-list for extension type_name
+	55, // [55:55] is the sub-list for extension extendee
+	0,  // [0:55] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_group_service_proto_init() }

@@ -81,6 +81,7 @@ type OpenWriterRequest struct {
 	MemberId      string                 `protobuf:"bytes,4,opt,name=member_id,json=memberId,proto3" json:"member_id,omitempty"`
 	TimeoutMs     int32                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	InstanceId    int64                  `protobuf:"varint,6,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
+	Staged        bool                   `protobuf:"varint,7,opt,name=staged,proto3" json:"staged,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -157,9 +158,18 @@ func (x *OpenWriterRequest) GetInstanceId() int64 {
 	return 0
 }
 
+func (x *OpenWriterRequest) GetStaged() bool {
+	if x != nil {
+		return x.Staged
+	}
+	return false
+}
+
 type OpenWriterResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Writer        *Writer                `protobuf:"bytes,1,opt,name=writer,proto3" json:"writer,omitempty"`
+	Staged        bool                   `protobuf:"varint,2,opt,name=staged,proto3" json:"staged,omitempty"`
+	NameWasHeld   bool                   `protobuf:"varint,3,opt,name=name_was_held,json=nameWasHeld,proto3" json:"name_was_held,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +209,20 @@ func (x *OpenWriterResponse) GetWriter() *Writer {
 		return x.Writer
 	}
 	return nil
+}
+
+func (x *OpenWriterResponse) GetStaged() bool {
+	if x != nil {
+		return x.Staged
+	}
+	return false
+}
+
+func (x *OpenWriterResponse) GetNameWasHeld() bool {
+	if x != nil {
+		return x.NameWasHeld
+	}
+	return false
 }
 
 type TransactRequest struct {
@@ -839,6 +863,7 @@ type WriterDescription struct {
 	ClosedCause    string                 `protobuf:"bytes,6,opt,name=closed_cause,json=closedCause,proto3" json:"closed_cause,omitempty"`
 	UsedTimeMs     int64                  `protobuf:"varint,7,opt,name=used_time_ms,json=usedTimeMs,proto3" json:"used_time_ms,omitempty"`
 	UnmarkedCount  int32                  `protobuf:"varint,8,opt,name=unmarked_count,json=unmarkedCount,proto3" json:"unmarked_count,omitempty"`
+	Staged         *StagedState           `protobuf:"bytes,9,opt,name=staged,proto3" json:"staged,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -927,6 +952,13 @@ func (x *WriterDescription) GetUnmarkedCount() int32 {
 		return x.UnmarkedCount
 	}
 	return 0
+}
+
+func (x *WriterDescription) GetStaged() *StagedState {
+	if x != nil {
+		return x.Staged
+	}
+	return nil
 }
 
 type AbortTransactionRequest struct {
@@ -1085,6 +1117,438 @@ func (x *AbortTransactionResponse) GetCommittedCount() int32 {
 	return 0
 }
 
+type StagedState struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        int32                  `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	Committed     bool                   `protobuf:"varint,2,opt,name=committed,proto3" json:"committed,omitempty"`
+	Open          bool                   `protobuf:"varint,3,opt,name=open,proto3" json:"open,omitempty"`
+	BeginTimeMs   int64                  `protobuf:"varint,4,opt,name=begin_time_ms,json=beginTimeMs,proto3" json:"begin_time_ms,omitempty"`
+	Partitions    []*StagedPartition     `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagedState) Reset() {
+	*x = StagedState{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagedState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagedState) ProtoMessage() {}
+
+func (x *StagedState) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagedState.ProtoReflect.Descriptor instead.
+func (*StagedState) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *StagedState) GetNumber() int32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *StagedState) GetCommitted() bool {
+	if x != nil {
+		return x.Committed
+	}
+	return false
+}
+
+func (x *StagedState) GetOpen() bool {
+	if x != nil {
+		return x.Open
+	}
+	return false
+}
+
+func (x *StagedState) GetBeginTimeMs() int64 {
+	if x != nil {
+		return x.BeginTimeMs
+	}
+	return 0
+}
+
+func (x *StagedState) GetPartitions() []*StagedPartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+type StagedPartition struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagedPartition) Reset() {
+	*x = StagedPartition{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagedPartition) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagedPartition) ProtoMessage() {}
+
+func (x *StagedPartition) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagedPartition.ProtoReflect.Descriptor instead.
+func (*StagedPartition) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *StagedPartition) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *StagedPartition) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+type AddToTransactionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Writer        *Writer                `protobuf:"bytes,1,opt,name=writer,proto3" json:"writer,omitempty"`
+	Partitions    []*StagedPartition     `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	GroupIds      []string               `protobuf:"bytes,3,rep,name=group_ids,json=groupIds,proto3" json:"group_ids,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddToTransactionRequest) Reset() {
+	*x = AddToTransactionRequest{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddToTransactionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddToTransactionRequest) ProtoMessage() {}
+
+func (x *AddToTransactionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddToTransactionRequest.ProtoReflect.Descriptor instead.
+func (*AddToTransactionRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *AddToTransactionRequest) GetWriter() *Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return nil
+}
+
+func (x *AddToTransactionRequest) GetPartitions() []*StagedPartition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *AddToTransactionRequest) GetGroupIds() []string {
+	if x != nil {
+		return x.GroupIds
+	}
+	return nil
+}
+
+type AddToTransactionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Number        int32                  `protobuf:"varint,1,opt,name=number,proto3" json:"number,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddToTransactionResponse) Reset() {
+	*x = AddToTransactionResponse{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddToTransactionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddToTransactionResponse) ProtoMessage() {}
+
+func (x *AddToTransactionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddToTransactionResponse.ProtoReflect.Descriptor instead.
+func (*AddToTransactionResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *AddToTransactionResponse) GetNumber() int32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+type StagePositionsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Writer        *Writer                `protobuf:"bytes,1,opt,name=writer,proto3" json:"writer,omitempty"`
+	Commit        *CommitRequest         `protobuf:"bytes,2,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagePositionsRequest) Reset() {
+	*x = StagePositionsRequest{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagePositionsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagePositionsRequest) ProtoMessage() {}
+
+func (x *StagePositionsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagePositionsRequest.ProtoReflect.Descriptor instead.
+func (*StagePositionsRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *StagePositionsRequest) GetWriter() *Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return nil
+}
+
+func (x *StagePositionsRequest) GetCommit() *CommitRequest {
+	if x != nil {
+		return x.Commit
+	}
+	return nil
+}
+
+type StagePositionsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Commit        *CommitResponse        `protobuf:"bytes,1,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StagePositionsResponse) Reset() {
+	*x = StagePositionsResponse{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StagePositionsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StagePositionsResponse) ProtoMessage() {}
+
+func (x *StagePositionsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StagePositionsResponse.ProtoReflect.Descriptor instead.
+func (*StagePositionsResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *StagePositionsResponse) GetCommit() *CommitResponse {
+	if x != nil {
+		return x.Commit
+	}
+	return nil
+}
+
+type EndTransactionRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Writer        *Writer                `protobuf:"bytes,1,opt,name=writer,proto3" json:"writer,omitempty"`
+	Number        *int32                 `protobuf:"varint,2,opt,name=number,proto3,oneof" json:"number,omitempty"`
+	Commit        bool                   `protobuf:"varint,3,opt,name=commit,proto3" json:"commit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndTransactionRequest) Reset() {
+	*x = EndTransactionRequest{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndTransactionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndTransactionRequest) ProtoMessage() {}
+
+func (x *EndTransactionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndTransactionRequest.ProtoReflect.Descriptor instead.
+func (*EndTransactionRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *EndTransactionRequest) GetWriter() *Writer {
+	if x != nil {
+		return x.Writer
+	}
+	return nil
+}
+
+func (x *EndTransactionRequest) GetNumber() int32 {
+	if x != nil && x.Number != nil {
+		return *x.Number
+	}
+	return 0
+}
+
+func (x *EndTransactionRequest) GetCommit() bool {
+	if x != nil {
+		return x.Commit
+	}
+	return false
+}
+
+type EndTransactionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Committed     bool                   `protobuf:"varint,1,opt,name=committed,proto3" json:"committed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EndTransactionResponse) Reset() {
+	*x = EndTransactionResponse{}
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EndTransactionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EndTransactionResponse) ProtoMessage() {}
+
+func (x *EndTransactionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_transaction_service_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EndTransactionResponse.ProtoReflect.Descriptor instead.
+func (*EndTransactionResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_transaction_service_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *EndTransactionResponse) GetCommitted() bool {
+	if x != nil {
+		return x.Committed
+	}
+	return false
+}
+
 var File_taffrail_v1_transaction_service_proto protoreflect.FileDescriptor
 
 const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
@@ -1093,7 +1557,7 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\x06Writer\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x03R\n" +
-	"producerId\"\xbb\x01\n" +
+	"producerId\"\xd3\x01\n" +
 	"\x11OpenWriterRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -1102,9 +1566,12 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\x12\x1f\n" +
 	"\vinstance_id\x18\x06 \x01(\x03R\n" +
-	"instanceId\"A\n" +
+	"instanceId\x12\x16\n" +
+	"\x06staged\x18\a \x01(\bR\x06staged\"}\n" +
 	"\x12OpenWriterResponse\x12+\n" +
-	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\"\xfc\x01\n" +
+	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x16\n" +
+	"\x06staged\x18\x02 \x01(\bR\x06staged\x12\"\n" +
+	"\rname_was_held\x18\x03 \x01(\bR\vnameWasHeld\"\xfc\x01\n" +
 	"\x0fTransactRequest\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x16\n" +
 	"\x06number\x18\x02 \x01(\x05R\x06number\x128\n" +
@@ -1146,7 +1613,7 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\"q\n" +
 	"\x17DescribeWritersResponse\x128\n" +
 	"\awriters\x18\x01 \x03(\v2\x1e.taffrail.v1.WriterDescriptionR\awriters\x12\x1c\n" +
-	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\xa5\x02\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\xd7\x02\n" +
 	"\x11WriterDescription\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
@@ -1157,7 +1624,8 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\fclosed_cause\x18\x06 \x01(\tR\vclosedCause\x12 \n" +
 	"\fused_time_ms\x18\a \x01(\x03R\n" +
 	"usedTimeMs\x12%\n" +
-	"\x0eunmarked_count\x18\b \x01(\x05R\runmarkedCount\"v\n" +
+	"\x0eunmarked_count\x18\b \x01(\x05R\runmarkedCount\x120\n" +
+	"\x06staged\x18\t \x01(\v2\x18.taffrail.v1.StagedStateR\x06staged\"v\n" +
 	"\x17AbortTransactionRequest\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12.\n" +
 	"\x05force\x18\x02 \x01(\v2\x18.taffrail.v1.ForcedAbortR\x05force\"Y\n" +
@@ -1167,7 +1635,38 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\x06number\x18\x03 \x01(\x05R\x06number\"\\\n" +
 	"\x18AbortTransactionResponse\x12,\n" +
 	"\x0fcommitted_count\x18\x01 \x01(\x05H\x00R\x0ecommittedCount\x88\x01\x01B\x12\n" +
-	"\x10_committed_count2\x9e\x04\n" +
+	"\x10_committed_count\"\xb9\x01\n" +
+	"\vStagedState\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x05R\x06number\x12\x1c\n" +
+	"\tcommitted\x18\x02 \x01(\bR\tcommitted\x12\x12\n" +
+	"\x04open\x18\x03 \x01(\bR\x04open\x12\"\n" +
+	"\rbegin_time_ms\x18\x04 \x01(\x03R\vbeginTimeMs\x12<\n" +
+	"\n" +
+	"partitions\x18\x05 \x03(\v2\x1c.taffrail.v1.StagedPartitionR\n" +
+	"partitions\"E\n" +
+	"\x0fStagedPartition\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\"\xa1\x01\n" +
+	"\x17AddToTransactionRequest\x12+\n" +
+	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12<\n" +
+	"\n" +
+	"partitions\x18\x02 \x03(\v2\x1c.taffrail.v1.StagedPartitionR\n" +
+	"partitions\x12\x1b\n" +
+	"\tgroup_ids\x18\x03 \x03(\tR\bgroupIds\"2\n" +
+	"\x18AddToTransactionResponse\x12\x16\n" +
+	"\x06number\x18\x01 \x01(\x05R\x06number\"x\n" +
+	"\x15StagePositionsRequest\x12+\n" +
+	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x122\n" +
+	"\x06commit\x18\x02 \x01(\v2\x1a.taffrail.v1.CommitRequestR\x06commit\"M\n" +
+	"\x16StagePositionsResponse\x123\n" +
+	"\x06commit\x18\x01 \x01(\v2\x1b.taffrail.v1.CommitResponseR\x06commit\"\x84\x01\n" +
+	"\x15EndTransactionRequest\x12+\n" +
+	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x1b\n" +
+	"\x06number\x18\x02 \x01(\x05H\x00R\x06number\x88\x01\x01\x12\x16\n" +
+	"\x06commit\x18\x03 \x01(\bR\x06commitB\t\n" +
+	"\a_number\"6\n" +
+	"\x16EndTransactionResponse\x12\x1c\n" +
+	"\tcommitted\x18\x01 \x01(\bR\tcommitted2\xb5\x06\n" +
 	"\x12TransactionService\x12M\n" +
 	"\n" +
 	"OpenWriter\x12\x1e.taffrail.v1.OpenWriterRequest\x1a\x1f.taffrail.v1.OpenWriterResponse\x12G\n" +
@@ -1175,7 +1674,10 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\vCloseWriter\x12\x1f.taffrail.v1.CloseWriterRequest\x1a .taffrail.v1.CloseWriterResponse\x12_\n" +
 	"\x10ListTransactions\x12$.taffrail.v1.ListTransactionsRequest\x1a%.taffrail.v1.ListTransactionsResponse\x12\\\n" +
 	"\x0fDescribeWriters\x12#.taffrail.v1.DescribeWritersRequest\x1a$.taffrail.v1.DescribeWritersResponse\x12_\n" +
-	"\x10AbortTransaction\x12$.taffrail.v1.AbortTransactionRequest\x1a%.taffrail.v1.AbortTransactionResponseBe\n" +
+	"\x10AbortTransaction\x12$.taffrail.v1.AbortTransactionRequest\x1a%.taffrail.v1.AbortTransactionResponse\x12_\n" +
+	"\x10AddToTransaction\x12$.taffrail.v1.AddToTransactionRequest\x1a%.taffrail.v1.AddToTransactionResponse\x12Y\n" +
+	"\x0eStagePositions\x12\".taffrail.v1.StagePositionsRequest\x1a#.taffrail.v1.StagePositionsResponse\x12Y\n" +
+	"\x0eEndTransaction\x12\".taffrail.v1.EndTransactionRequest\x1a#.taffrail.v1.EndTransactionResponseBe\n" +
 	"\x12io.taffrail.api.v1B\x17TransactionServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -1190,7 +1692,7 @@ func file_taffrail_v1_transaction_service_proto_rawDescGZIP() []byte {
 	return file_taffrail_v1_transaction_service_proto_rawDescData
 }
 
-var file_taffrail_v1_transaction_service_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_taffrail_v1_transaction_service_proto_msgTypes = make([]protoimpl.MessageInfo, 26)
 var file_taffrail_v1_transaction_service_proto_goTypes = []any{
 	(*Writer)(nil),                   // 0: taffrail.v1.Writer
 	(*OpenWriterRequest)(nil),        // 1: taffrail.v1.OpenWriterRequest
@@ -1210,40 +1712,64 @@ var file_taffrail_v1_transaction_service_proto_goTypes = []any{
 	(*AbortTransactionRequest)(nil),  // 15: taffrail.v1.AbortTransactionRequest
 	(*ForcedAbort)(nil),              // 16: taffrail.v1.ForcedAbort
 	(*AbortTransactionResponse)(nil), // 17: taffrail.v1.AbortTransactionResponse
-	(*GroupPosition)(nil),            // 18: taffrail.v1.GroupPosition
-	(*NewRecord)(nil),                // 19: taffrail.v1.NewRecord
+	(*StagedState)(nil),              // 18: taffrail.v1.StagedState
+	(*StagedPartition)(nil),          // 19: taffrail.v1.StagedPartition
+	(*AddToTransactionRequest)(nil),  // 20: taffrail.v1.AddToTransactionRequest
+	(*AddToTransactionResponse)(nil), // 21: taffrail.v1.AddToTransactionResponse
+	(*StagePositionsRequest)(nil),    // 22: taffrail.v1.StagePositionsRequest
+	(*StagePositionsResponse)(nil),   // 23: taffrail.v1.StagePositionsResponse
+	(*EndTransactionRequest)(nil),    // 24: taffrail.v1.EndTransactionRequest
+	(*EndTransactionResponse)(nil),   // 25: taffrail.v1.EndTransactionResponse
+	(*GroupPosition)(nil),            // 26: taffrail.v1.GroupPosition
+	(*NewRecord)(nil),                // 27: taffrail.v1.NewRecord
+	(*CommitRequest)(nil),            // 28: taffrail.v1.CommitRequest
+	(*CommitResponse)(nil),           // 29: taffrail.v1.CommitResponse
 }
 var file_taffrail_v1_transaction_service_proto_depIdxs = []int32{
 	0,  // 0: taffrail.v1.OpenWriterResponse.writer:type_name -> taffrail.v1.Writer
 	0,  // 1: taffrail.v1.TransactRequest.writer:type_name -> taffrail.v1.Writer
-	18, // 2: taffrail.v1.TransactRequest.positions:type_name -> taffrail.v1.GroupPosition
+	26, // 2: taffrail.v1.TransactRequest.positions:type_name -> taffrail.v1.GroupPosition
 	4,  // 3: taffrail.v1.TransactRequest.records:type_name -> taffrail.v1.TopicRecords
 	5,  // 4: taffrail.v1.TransactRequest.shares:type_name -> taffrail.v1.TransactionShare
-	19, // 5: taffrail.v1.TopicRecords.records:type_name -> taffrail.v1.NewRecord
+	27, // 5: taffrail.v1.TopicRecords.records:type_name -> taffrail.v1.NewRecord
 	0,  // 6: taffrail.v1.CloseWriterRequest.writer:type_name -> taffrail.v1.Writer
 	11, // 7: taffrail.v1.ListTransactionsResponse.transactions:type_name -> taffrail.v1.OpenTransaction
 	0,  // 8: taffrail.v1.OpenTransaction.writer:type_name -> taffrail.v1.Writer
 	14, // 9: taffrail.v1.DescribeWritersResponse.writers:type_name -> taffrail.v1.WriterDescription
 	0,  // 10: taffrail.v1.WriterDescription.writer:type_name -> taffrail.v1.Writer
-	0,  // 11: taffrail.v1.AbortTransactionRequest.writer:type_name -> taffrail.v1.Writer
-	16, // 12: taffrail.v1.AbortTransactionRequest.force:type_name -> taffrail.v1.ForcedAbort
-	1,  // 13: taffrail.v1.TransactionService.OpenWriter:input_type -> taffrail.v1.OpenWriterRequest
-	3,  // 14: taffrail.v1.TransactionService.Transact:input_type -> taffrail.v1.TransactRequest
-	7,  // 15: taffrail.v1.TransactionService.CloseWriter:input_type -> taffrail.v1.CloseWriterRequest
-	9,  // 16: taffrail.v1.TransactionService.ListTransactions:input_type -> taffrail.v1.ListTransactionsRequest
-	12, // 17: taffrail.v1.TransactionService.DescribeWriters:input_type -> taffrail.v1.DescribeWritersRequest
-	15, // 18: taffrail.v1.TransactionService.AbortTransaction:input_type -> taffrail.v1.AbortTransactionRequest
-	2,  // 19: taffrail.v1.TransactionService.OpenWriter:output_type -> taffrail.v1.OpenWriterResponse
-	6,  // 20: taffrail.v1.TransactionService.Transact:output_type -> taffrail.v1.TransactResponse
-	8,  // 21: taffrail.v1.TransactionService.CloseWriter:output_type -> taffrail.v1.CloseWriterResponse
-	10, // 22: taffrail.v1.TransactionService.ListTransactions:output_type -> taffrail.v1.ListTransactionsResponse
-	13, // 23: taffrail.v1.TransactionService.DescribeWriters:output_type -> taffrail.v1.DescribeWritersResponse
-	17, // 24: taffrail.v1.TransactionService.AbortTransaction:output_type -> taffrail.v1.AbortTransactionResponse
-	19, // [19:25] is the sub-list for method output_type
-	13, // [13:19] is the sub-list for method input_type
-	13, // [13:13] is the sub-list for extension type_name
-	13, // [13:13] is the sub-list for extension extendee
-	0,  // [0:13] is the sub-list for field type_name
+	18, // 11: taffrail.v1.WriterDescription.staged:type_name -> taffrail.v1.StagedState
+	0,  // 12: taffrail.v1.AbortTransactionRequest.writer:type_name -> taffrail.v1.Writer
+	16, // 13: taffrail.v1.AbortTransactionRequest.force:type_name -> taffrail.v1.ForcedAbort
+	19, // 14: taffrail.v1.StagedState.partitions:type_name -> taffrail.v1.StagedPartition
+	0,  // 15: taffrail.v1.AddToTransactionRequest.writer:type_name -> taffrail.v1.Writer
+	19, // 16: taffrail.v1.AddToTransactionRequest.partitions:type_name -> taffrail.v1.StagedPartition
+	0,  // 17: taffrail.v1.StagePositionsRequest.writer:type_name -> taffrail.v1.Writer
+	28, // 18: taffrail.v1.StagePositionsRequest.commit:type_name -> taffrail.v1.CommitRequest
+	29, // 19: taffrail.v1.StagePositionsResponse.commit:type_name -> taffrail.v1.CommitResponse
+	0,  // 20: taffrail.v1.EndTransactionRequest.writer:type_name -> taffrail.v1.Writer
+	1,  // 21: taffrail.v1.TransactionService.OpenWriter:input_type -> taffrail.v1.OpenWriterRequest
+	3,  // 22: taffrail.v1.TransactionService.Transact:input_type -> taffrail.v1.TransactRequest
+	7,  // 23: taffrail.v1.TransactionService.CloseWriter:input_type -> taffrail.v1.CloseWriterRequest
+	9,  // 24: taffrail.v1.TransactionService.ListTransactions:input_type -> taffrail.v1.ListTransactionsRequest
+	12, // 25: taffrail.v1.TransactionService.DescribeWriters:input_type -> taffrail.v1.DescribeWritersRequest
+	15, // 26: taffrail.v1.TransactionService.AbortTransaction:input_type -> taffrail.v1.AbortTransactionRequest
+	20, // 27: taffrail.v1.TransactionService.AddToTransaction:input_type -> taffrail.v1.AddToTransactionRequest
+	22, // 28: taffrail.v1.TransactionService.StagePositions:input_type -> taffrail.v1.StagePositionsRequest
+	24, // 29: taffrail.v1.TransactionService.EndTransaction:input_type -> taffrail.v1.EndTransactionRequest
+	2,  // 30: taffrail.v1.TransactionService.OpenWriter:output_type -> taffrail.v1.OpenWriterResponse
+	6,  // 31: taffrail.v1.TransactionService.Transact:output_type -> taffrail.v1.TransactResponse
+	8,  // 32: taffrail.v1.TransactionService.CloseWriter:output_type -> taffrail.v1.CloseWriterResponse
+	10, // 33: taffrail.v1.TransactionService.ListTransactions:output_type -> taffrail.v1.ListTransactionsResponse
+	13, // 34: taffrail.v1.TransactionService.DescribeWriters:output_type -> taffrail.v1.DescribeWritersResponse
+	17, // 35: taffrail.v1.TransactionService.AbortTransaction:output_type -> taffrail.v1.AbortTransactionResponse
+	21, // 36: taffrail.v1.TransactionService.AddToTransaction:output_type -> taffrail.v1.AddToTransactionResponse
+	23, // 37: taffrail.v1.TransactionService.StagePositions:output_type -> taffrail.v1.StagePositionsResponse
+	25, // 38: taffrail.v1.TransactionService.EndTransaction:output_type -> taffrail.v1.EndTransactionResponse
+	30, // [30:39] is the sub-list for method output_type
+	21, // [21:30] is the sub-list for method input_type
+	21, // [21:21] is the sub-list for extension type_name
+	21, // [21:21] is the sub-list for extension extendee
+	0,  // [0:21] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_transaction_service_proto_init() }
@@ -1255,13 +1781,14 @@ func file_taffrail_v1_transaction_service_proto_init() {
 	file_taffrail_v1_log_service_proto_init()
 	file_taffrail_v1_transaction_service_proto_msgTypes[4].OneofWrappers = []any{}
 	file_taffrail_v1_transaction_service_proto_msgTypes[17].OneofWrappers = []any{}
+	file_taffrail_v1_transaction_service_proto_msgTypes[24].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_transaction_service_proto_rawDesc), len(file_taffrail_v1_transaction_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   26,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -25,6 +25,9 @@ const (
 	TransactionService_ListTransactions_FullMethodName = "/taffrail.v1.TransactionService/ListTransactions"
 	TransactionService_DescribeWriters_FullMethodName  = "/taffrail.v1.TransactionService/DescribeWriters"
 	TransactionService_AbortTransaction_FullMethodName = "/taffrail.v1.TransactionService/AbortTransaction"
+	TransactionService_AddToTransaction_FullMethodName = "/taffrail.v1.TransactionService/AddToTransaction"
+	TransactionService_StagePositions_FullMethodName   = "/taffrail.v1.TransactionService/StagePositions"
+	TransactionService_EndTransaction_FullMethodName   = "/taffrail.v1.TransactionService/EndTransaction"
 )
 
 // TransactionServiceClient is the client API for TransactionService service.
@@ -37,6 +40,9 @@ type TransactionServiceClient interface {
 	ListTransactions(ctx context.Context, in *ListTransactionsRequest, opts ...grpc.CallOption) (*ListTransactionsResponse, error)
 	DescribeWriters(ctx context.Context, in *DescribeWritersRequest, opts ...grpc.CallOption) (*DescribeWritersResponse, error)
 	AbortTransaction(ctx context.Context, in *AbortTransactionRequest, opts ...grpc.CallOption) (*AbortTransactionResponse, error)
+	AddToTransaction(ctx context.Context, in *AddToTransactionRequest, opts ...grpc.CallOption) (*AddToTransactionResponse, error)
+	StagePositions(ctx context.Context, in *StagePositionsRequest, opts ...grpc.CallOption) (*StagePositionsResponse, error)
+	EndTransaction(ctx context.Context, in *EndTransactionRequest, opts ...grpc.CallOption) (*EndTransactionResponse, error)
 }
 
 type transactionServiceClient struct {
@@ -107,6 +113,36 @@ func (c *transactionServiceClient) AbortTransaction(ctx context.Context, in *Abo
 	return out, nil
 }
 
+func (c *transactionServiceClient) AddToTransaction(ctx context.Context, in *AddToTransactionRequest, opts ...grpc.CallOption) (*AddToTransactionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(AddToTransactionResponse)
+	err := c.cc.Invoke(ctx, TransactionService_AddToTransaction_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *transactionServiceClient) StagePositions(ctx context.Context, in *StagePositionsRequest, opts ...grpc.CallOption) (*StagePositionsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(StagePositionsResponse)
+	err := c.cc.Invoke(ctx, TransactionService_StagePositions_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *transactionServiceClient) EndTransaction(ctx context.Context, in *EndTransactionRequest, opts ...grpc.CallOption) (*EndTransactionResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(EndTransactionResponse)
+	err := c.cc.Invoke(ctx, TransactionService_EndTransaction_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // TransactionServiceServer is the server API for TransactionService service.
 // All implementations must embed UnimplementedTransactionServiceServer
 // for forward compatibility.
@@ -117,6 +153,9 @@ type TransactionServiceServer interface {
 	ListTransactions(context.Context, *ListTransactionsRequest) (*ListTransactionsResponse, error)
 	DescribeWriters(context.Context, *DescribeWritersRequest) (*DescribeWritersResponse, error)
 	AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error)
+	AddToTransaction(context.Context, *AddToTransactionRequest) (*AddToTransactionResponse, error)
+	StagePositions(context.Context, *StagePositionsRequest) (*StagePositionsResponse, error)
+	EndTransaction(context.Context, *EndTransactionRequest) (*EndTransactionResponse, error)
 	mustEmbedUnimplementedTransactionServiceServer()
 }
 
@@ -144,6 +183,15 @@ func (UnimplementedTransactionServiceServer) DescribeWriters(context.Context, *D
 }
 func (UnimplementedTransactionServiceServer) AbortTransaction(context.Context, *AbortTransactionRequest) (*AbortTransactionResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method AbortTransaction not implemented")
+}
+func (UnimplementedTransactionServiceServer) AddToTransaction(context.Context, *AddToTransactionRequest) (*AddToTransactionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AddToTransaction not implemented")
+}
+func (UnimplementedTransactionServiceServer) StagePositions(context.Context, *StagePositionsRequest) (*StagePositionsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method StagePositions not implemented")
+}
+func (UnimplementedTransactionServiceServer) EndTransaction(context.Context, *EndTransactionRequest) (*EndTransactionResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method EndTransaction not implemented")
 }
 func (UnimplementedTransactionServiceServer) mustEmbedUnimplementedTransactionServiceServer() {}
 func (UnimplementedTransactionServiceServer) testEmbeddedByValue()                            {}
@@ -274,6 +322,60 @@ func _TransactionService_AbortTransaction_Handler(srv interface{}, ctx context.C
 	return interceptor(ctx, in, info, handler)
 }
 
+func _TransactionService_AddToTransaction_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AddToTransactionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).AddToTransaction(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_AddToTransaction_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).AddToTransaction(ctx, req.(*AddToTransactionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TransactionService_StagePositions_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(StagePositionsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).StagePositions(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_StagePositions_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).StagePositions(ctx, req.(*StagePositionsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _TransactionService_EndTransaction_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(EndTransactionRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(TransactionServiceServer).EndTransaction(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: TransactionService_EndTransaction_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(TransactionServiceServer).EndTransaction(ctx, req.(*EndTransactionRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // TransactionService_ServiceDesc is the grpc.ServiceDesc for TransactionService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -304,6 +406,18 @@ var TransactionService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "AbortTransaction",
 			Handler:    _TransactionService_AbortTransaction_Handler,
+		},
+		{
+			MethodName: "AddToTransaction",
+			Handler:    _TransactionService_AddToTransaction_Handler,
+		},
+		{
+			MethodName: "StagePositions",
+			Handler:    _TransactionService_StagePositions_Handler,
+		},
+		{
+			MethodName: "EndTransaction",
+			Handler:    _TransactionService_EndTransaction_Handler,
 		},
 	},
 	Streams:  []grpc.StreamDesc{},

@@ -278,30 +278,34 @@ class GroupLagSummary(_message.Message):
     def __init__(self, lag_records: _Optional[int] = ..., lag_time: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., partition_count: _Optional[int] = ..., unknown_partition_count: _Optional[int] = ...) -> None: ...
 
 class DescribeGroupRequest(_message.Message):
-    __slots__ = ("group_id", "page_size", "page_token", "skip_lag")
+    __slots__ = ("group_id", "page_size", "page_token", "skip_lag", "confirmed")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     SKIP_LAG_FIELD_NUMBER: _ClassVar[int]
+    CONFIRMED_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     page_size: int
     page_token: str
     skip_lag: bool
-    def __init__(self, group_id: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., skip_lag: bool = ...) -> None: ...
+    confirmed: bool
+    def __init__(self, group_id: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., skip_lag: bool = ..., confirmed: bool = ...) -> None: ...
 
 class DescribeGroupResponse(_message.Message):
-    __slots__ = ("group", "members", "partitions", "next_page_token", "missing_topics")
+    __slots__ = ("group", "members", "partitions", "next_page_token", "missing_topics", "pending")
     GROUP_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     MISSING_TOPICS_FIELD_NUMBER: _ClassVar[int]
+    PENDING_FIELD_NUMBER: _ClassVar[int]
     group: GroupSummary
     members: _containers.RepeatedCompositeFieldContainer[GroupMember]
     partitions: _containers.RepeatedCompositeFieldContainer[GroupPartition]
     next_page_token: str
     missing_topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, group: _Optional[_Union[GroupSummary, _Mapping]] = ..., members: _Optional[_Iterable[_Union[GroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[GroupPartition, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., missing_topics: _Optional[_Iterable[str]] = ...) -> None: ...
+    pending: _containers.RepeatedCompositeFieldContainer[GroupPosition]
+    def __init__(self, group: _Optional[_Union[GroupSummary, _Mapping]] = ..., members: _Optional[_Iterable[_Union[GroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[GroupPartition, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., missing_topics: _Optional[_Iterable[str]] = ..., pending: _Optional[_Iterable[_Union[GroupPosition, _Mapping]]] = ...) -> None: ...
 
 class GroupMember(_message.Message):
     __slots__ = ("member_id", "client_id", "address", "connected")

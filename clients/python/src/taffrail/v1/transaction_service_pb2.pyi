@@ -17,26 +17,32 @@ class Writer(_message.Message):
     def __init__(self, group_id: _Optional[str] = ..., producer_id: _Optional[int] = ...) -> None: ...
 
 class OpenWriterRequest(_message.Message):
-    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms", "instance_id")
+    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms", "instance_id", "staged")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     REPLACES_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     INSTANCE_ID_FIELD_NUMBER: _ClassVar[int]
+    STAGED_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     name: str
     replaces: int
     member_id: str
     timeout_ms: int
     instance_id: int
-    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., instance_id: _Optional[int] = ...) -> None: ...
+    staged: bool
+    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., instance_id: _Optional[int] = ..., staged: bool = ...) -> None: ...
 
 class OpenWriterResponse(_message.Message):
-    __slots__ = ("writer",)
+    __slots__ = ("writer", "staged", "name_was_held")
     WRITER_FIELD_NUMBER: _ClassVar[int]
+    STAGED_FIELD_NUMBER: _ClassVar[int]
+    NAME_WAS_HELD_FIELD_NUMBER: _ClassVar[int]
     writer: Writer
-    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ...) -> None: ...
+    staged: bool
+    name_was_held: bool
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., staged: bool = ..., name_was_held: bool = ...) -> None: ...
 
 class TransactRequest(_message.Message):
     __slots__ = ("writer", "number", "positions", "records", "shares")
@@ -141,7 +147,7 @@ class DescribeWritersResponse(_message.Message):
     def __init__(self, writers: _Optional[_Iterable[_Union[WriterDescription, _Mapping]]] = ..., truncated: bool = ...) -> None: ...
 
 class WriterDescription(_message.Message):
-    __slots__ = ("writer", "name", "member_id", "timeout_ms", "committed_count", "closed_cause", "used_time_ms", "unmarked_count")
+    __slots__ = ("writer", "name", "member_id", "timeout_ms", "committed_count", "closed_cause", "used_time_ms", "unmarked_count", "staged")
     WRITER_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     MEMBER_ID_FIELD_NUMBER: _ClassVar[int]
@@ -150,6 +156,7 @@ class WriterDescription(_message.Message):
     CLOSED_CAUSE_FIELD_NUMBER: _ClassVar[int]
     USED_TIME_MS_FIELD_NUMBER: _ClassVar[int]
     UNMARKED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    STAGED_FIELD_NUMBER: _ClassVar[int]
     writer: Writer
     name: str
     member_id: str
@@ -158,7 +165,8 @@ class WriterDescription(_message.Message):
     closed_cause: str
     used_time_ms: int
     unmarked_count: int
-    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., name: _Optional[str] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., committed_count: _Optional[int] = ..., closed_cause: _Optional[str] = ..., used_time_ms: _Optional[int] = ..., unmarked_count: _Optional[int] = ...) -> None: ...
+    staged: StagedState
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., name: _Optional[str] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., committed_count: _Optional[int] = ..., closed_cause: _Optional[str] = ..., used_time_ms: _Optional[int] = ..., unmarked_count: _Optional[int] = ..., staged: _Optional[_Union[StagedState, _Mapping]] = ...) -> None: ...
 
 class AbortTransactionRequest(_message.Message):
     __slots__ = ("writer", "force")
@@ -183,3 +191,71 @@ class AbortTransactionResponse(_message.Message):
     COMMITTED_COUNT_FIELD_NUMBER: _ClassVar[int]
     committed_count: int
     def __init__(self, committed_count: _Optional[int] = ...) -> None: ...
+
+class StagedState(_message.Message):
+    __slots__ = ("number", "committed", "open", "begin_time_ms", "partitions")
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    COMMITTED_FIELD_NUMBER: _ClassVar[int]
+    OPEN_FIELD_NUMBER: _ClassVar[int]
+    BEGIN_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    number: int
+    committed: bool
+    open: bool
+    begin_time_ms: int
+    partitions: _containers.RepeatedCompositeFieldContainer[StagedPartition]
+    def __init__(self, number: _Optional[int] = ..., committed: bool = ..., open: bool = ..., begin_time_ms: _Optional[int] = ..., partitions: _Optional[_Iterable[_Union[StagedPartition, _Mapping]]] = ...) -> None: ...
+
+class StagedPartition(_message.Message):
+    __slots__ = ("topic", "partition")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    partition: int
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ...) -> None: ...
+
+class AddToTransactionRequest(_message.Message):
+    __slots__ = ("writer", "partitions", "group_ids")
+    WRITER_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    GROUP_IDS_FIELD_NUMBER: _ClassVar[int]
+    writer: Writer
+    partitions: _containers.RepeatedCompositeFieldContainer[StagedPartition]
+    group_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[StagedPartition, _Mapping]]] = ..., group_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class AddToTransactionResponse(_message.Message):
+    __slots__ = ("number",)
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    number: int
+    def __init__(self, number: _Optional[int] = ...) -> None: ...
+
+class StagePositionsRequest(_message.Message):
+    __slots__ = ("writer", "commit")
+    WRITER_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_FIELD_NUMBER: _ClassVar[int]
+    writer: Writer
+    commit: _group_service_pb2.CommitRequest
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., commit: _Optional[_Union[_group_service_pb2.CommitRequest, _Mapping]] = ...) -> None: ...
+
+class StagePositionsResponse(_message.Message):
+    __slots__ = ("commit",)
+    COMMIT_FIELD_NUMBER: _ClassVar[int]
+    commit: _group_service_pb2.CommitResponse
+    def __init__(self, commit: _Optional[_Union[_group_service_pb2.CommitResponse, _Mapping]] = ...) -> None: ...
+
+class EndTransactionRequest(_message.Message):
+    __slots__ = ("writer", "number", "commit")
+    WRITER_FIELD_NUMBER: _ClassVar[int]
+    NUMBER_FIELD_NUMBER: _ClassVar[int]
+    COMMIT_FIELD_NUMBER: _ClassVar[int]
+    writer: Writer
+    number: int
+    commit: bool
+    def __init__(self, writer: _Optional[_Union[Writer, _Mapping]] = ..., number: _Optional[int] = ..., commit: bool = ...) -> None: ...
+
+class EndTransactionResponse(_message.Message):
+    __slots__ = ("committed",)
+    COMMITTED_FIELD_NUMBER: _ClassVar[int]
+    committed: bool
+    def __init__(self, committed: bool = ...) -> None: ...

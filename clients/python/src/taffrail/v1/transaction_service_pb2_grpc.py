@@ -64,6 +64,21 @@ class TransactionServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionResponse.FromString,
                 _registered_method=True)
+        self.AddToTransaction = channel.unary_unary(
+                '/taffrail.v1.TransactionService/AddToTransaction',
+                request_serializer=taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionResponse.FromString,
+                _registered_method=True)
+        self.StagePositions = channel.unary_unary(
+                '/taffrail.v1.TransactionService/StagePositions',
+                request_serializer=taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsResponse.FromString,
+                _registered_method=True)
+        self.EndTransaction = channel.unary_unary(
+                '/taffrail.v1.TransactionService/EndTransaction',
+                request_serializer=taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionResponse.FromString,
+                _registered_method=True)
 
 
 class TransactionServiceServicer(object):
@@ -105,6 +120,24 @@ class TransactionServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def AddToTransaction(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def StagePositions(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def EndTransaction(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_TransactionServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -137,6 +170,21 @@ def add_TransactionServiceServicer_to_server(servicer, server):
                     servicer.AbortTransaction,
                     request_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionResponse.SerializeToString,
+            ),
+            'AddToTransaction': grpc.unary_unary_rpc_method_handler(
+                    servicer.AddToTransaction,
+                    request_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionResponse.SerializeToString,
+            ),
+            'StagePositions': grpc.unary_unary_rpc_method_handler(
+                    servicer.StagePositions,
+                    request_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsResponse.SerializeToString,
+            ),
+            'EndTransaction': grpc.unary_unary_rpc_method_handler(
+                    servicer.EndTransaction,
+                    request_deserializer=taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -301,6 +349,87 @@ class TransactionService(object):
             '/taffrail.v1.TransactionService/AbortTransaction',
             taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionRequest.SerializeToString,
             taffrail_dot_v1_dot_transaction__service__pb2.AbortTransactionResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def AddToTransaction(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.TransactionService/AddToTransaction',
+            taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionRequest.SerializeToString,
+            taffrail_dot_v1_dot_transaction__service__pb2.AddToTransactionResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def StagePositions(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.TransactionService/StagePositions',
+            taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsRequest.SerializeToString,
+            taffrail_dot_v1_dot_transaction__service__pb2.StagePositionsResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def EndTransaction(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.TransactionService/EndTransaction',
+            taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionRequest.SerializeToString,
+            taffrail_dot_v1_dot_transaction__service__pb2.EndTransactionResponse.FromString,
             options,
             channel_credentials,
             insecure,

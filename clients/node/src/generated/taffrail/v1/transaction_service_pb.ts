@@ -4,7 +4,7 @@
 
 import type { GenFile, GenMessage, GenService } from "@bufbuild/protobuf/codegenv2";
 import { fileDesc, messageDesc, serviceDesc } from "@bufbuild/protobuf/codegenv2";
-import type { GroupPosition } from "./group_service_pb.js";
+import type { CommitRequest, CommitResponse, GroupPosition } from "./group_service_pb.js";
 import { file_taffrail_v1_group_service } from "./group_service_pb.js";
 import type { NewRecord } from "./log_service_pb.js";
 import { file_taffrail_v1_log_service } from "./log_service_pb.js";
@@ -14,7 +14,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file taffrail/v1/transaction_service.proto.
  */
 export const file_taffrail_v1_transaction_service: GenFile = /*@__PURE__*/
-  fileDesc("CiV0YWZmcmFpbC92MS90cmFuc2FjdGlvbl9zZXJ2aWNlLnByb3RvEgt0YWZmcmFpbC52MSIvCgZXcml0ZXISEAoIZ3JvdXBfaWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAMigQEKEU9wZW5Xcml0ZXJSZXF1ZXN0EhAKCGdyb3VwX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEAoIcmVwbGFjZXMYAyABKAMSEQoJbWVtYmVyX2lkGAQgASgJEhIKCnRpbWVvdXRfbXMYBSABKAUSEwoLaW5zdGFuY2VfaWQYBiABKAMiOQoST3BlbldyaXRlclJlc3BvbnNlEiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlciLQAQoPVHJhbnNhY3RSZXF1ZXN0EiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchIOCgZudW1iZXIYAiABKAUSLQoJcG9zaXRpb25zGAMgAygLMhoudGFmZnJhaWwudjEuR3JvdXBQb3NpdGlvbhIqCgdyZWNvcmRzGAQgAygLMhkudGFmZnJhaWwudjEuVG9waWNSZWNvcmRzEi0KBnNoYXJlcxgFIAMoCzIdLnRhZmZyYWlsLnYxLlRyYW5zYWN0aW9uU2hhcmUibAoMVG9waWNSZWNvcmRzEg0KBXRvcGljGAEgASgJEicKB3JlY29yZHMYAiADKAsyFi50YWZmcmFpbC52MS5OZXdSZWNvcmQSFgoJcGFydGl0aW9uGAMgASgFSACIAQFCDAoKX3BhcnRpdGlvbiJcChBUcmFuc2FjdGlvblNoYXJlEg0KBXRvcGljGAEgASgJEhAKCHRvcGljX2lkGAIgASgJEhEKCXBhcnRpdGlvbhgDIAEoBRIUCgxyZWNvcmRfY291bnQYBCABKAUiEgoQVHJhbnNhY3RSZXNwb25zZSJMChJDbG9zZVdyaXRlclJlcXVlc3QSIwoGd3JpdGVyGAEgASgLMhMudGFmZnJhaWwudjEuV3JpdGVyEhEKCWtlZXBfbmFtZRgCIAEoCCIuChNDbG9zZVdyaXRlclJlc3BvbnNlEhcKD2NvbW1pdHRlZF9jb3VudBgBIAEoBSIrChdMaXN0VHJhbnNhY3Rpb25zUmVxdWVzdBIQCghncm91cF9pZBgBIAEoCSKBAQoYTGlzdFRyYW5zYWN0aW9uc1Jlc3BvbnNlEjIKDHRyYW5zYWN0aW9ucxgBIAMoCzIcLnRhZmZyYWlsLnYxLk9wZW5UcmFuc2FjdGlvbhIRCgl0cnVuY2F0ZWQYAiABKAgSHgoWdW5yZWFjaGFibGVfYnJva2VyX2lkcxgDIAMoBSKkAQoPT3BlblRyYW5zYWN0aW9uEiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchIOCgZudW1iZXIYAiABKAUSDQoFdG9waWMYAyABKAkSEQoJcGFydGl0aW9uGAQgASgFEhQKDGZpcnN0X29mZnNldBgFIAEoAxIUCgxyZWNvcmRfY291bnQYBiABKAMSDgoGYWdlX21zGAcgASgDIioKFkRlc2NyaWJlV3JpdGVyc1JlcXVlc3QSEAoIZ3JvdXBfaWQYASABKAkiXQoXRGVzY3JpYmVXcml0ZXJzUmVzcG9uc2USLwoHd3JpdGVycxgBIAMoCzIeLnRhZmZyYWlsLnYxLldyaXRlckRlc2NyaXB0aW9uEhEKCXRydW5jYXRlZBgCIAEoCCLKAQoRV3JpdGVyRGVzY3JpcHRpb24SIwoGd3JpdGVyGAEgASgLMhMudGFmZnJhaWwudjEuV3JpdGVyEgwKBG5hbWUYAiABKAkSEQoJbWVtYmVyX2lkGAMgASgJEhIKCnRpbWVvdXRfbXMYBCABKAUSFwoPY29tbWl0dGVkX2NvdW50GAUgASgFEhQKDGNsb3NlZF9jYXVzZRgGIAEoCRIUCgx1c2VkX3RpbWVfbXMYByABKAMSFgoOdW5tYXJrZWRfY291bnQYCCABKAUiZwoXQWJvcnRUcmFuc2FjdGlvblJlcXVlc3QSIwoGd3JpdGVyGAEgASgLMhMudGFmZnJhaWwudjEuV3JpdGVyEicKBWZvcmNlGAIgASgLMhgudGFmZnJhaWwudjEuRm9yY2VkQWJvcnQiPwoLRm9yY2VkQWJvcnQSDQoFdG9waWMYASABKAkSEQoJcGFydGl0aW9uGAIgASgFEg4KBm51bWJlchgDIAEoBSJMChhBYm9ydFRyYW5zYWN0aW9uUmVzcG9uc2USHAoPY29tbWl0dGVkX2NvdW50GAEgASgFSACIAQFCEgoQX2NvbW1pdHRlZF9jb3VudDKeBAoSVHJhbnNhY3Rpb25TZXJ2aWNlEk0KCk9wZW5Xcml0ZXISHi50YWZmcmFpbC52MS5PcGVuV3JpdGVyUmVxdWVzdBofLnRhZmZyYWlsLnYxLk9wZW5Xcml0ZXJSZXNwb25zZRJHCghUcmFuc2FjdBIcLnRhZmZyYWlsLnYxLlRyYW5zYWN0UmVxdWVzdBodLnRhZmZyYWlsLnYxLlRyYW5zYWN0UmVzcG9uc2USUAoLQ2xvc2VXcml0ZXISHy50YWZmcmFpbC52MS5DbG9zZVdyaXRlclJlcXVlc3QaIC50YWZmcmFpbC52MS5DbG9zZVdyaXRlclJlc3BvbnNlEl8KEExpc3RUcmFuc2FjdGlvbnMSJC50YWZmcmFpbC52MS5MaXN0VHJhbnNhY3Rpb25zUmVxdWVzdBolLnRhZmZyYWlsLnYxLkxpc3RUcmFuc2FjdGlvbnNSZXNwb25zZRJcCg9EZXNjcmliZVdyaXRlcnMSIy50YWZmcmFpbC52MS5EZXNjcmliZVdyaXRlcnNSZXF1ZXN0GiQudGFmZnJhaWwudjEuRGVzY3JpYmVXcml0ZXJzUmVzcG9uc2USXwoQQWJvcnRUcmFuc2FjdGlvbhIkLnRhZmZyYWlsLnYxLkFib3J0VHJhbnNhY3Rpb25SZXF1ZXN0GiUudGFmZnJhaWwudjEuQWJvcnRUcmFuc2FjdGlvblJlc3BvbnNlQmUKEmlvLnRhZmZyYWlsLmFwaS52MUIXVHJhbnNhY3Rpb25TZXJ2aWNlUHJvdG9QAVomdGFmZnJhaWwuaW8vYXBpL3RhZmZyYWlsL3YxO3RhZmZyYWlsdjGqAgtUYWZmcmFpbC5WMWIGcHJvdG8z", [file_taffrail_v1_group_service, file_taffrail_v1_log_service]);
+  fileDesc("CiV0YWZmcmFpbC92MS90cmFuc2FjdGlvbl9zZXJ2aWNlLnByb3RvEgt0YWZmcmFpbC52MSIvCgZXcml0ZXISEAoIZ3JvdXBfaWQYASABKAkSEwoLcHJvZHVjZXJfaWQYAiABKAMikQEKEU9wZW5Xcml0ZXJSZXF1ZXN0EhAKCGdyb3VwX2lkGAEgASgJEgwKBG5hbWUYAiABKAkSEAoIcmVwbGFjZXMYAyABKAMSEQoJbWVtYmVyX2lkGAQgASgJEhIKCnRpbWVvdXRfbXMYBSABKAUSEwoLaW5zdGFuY2VfaWQYBiABKAMSDgoGc3RhZ2VkGAcgASgIImAKEk9wZW5Xcml0ZXJSZXNwb25zZRIjCgZ3cml0ZXIYASABKAsyEy50YWZmcmFpbC52MS5Xcml0ZXISDgoGc3RhZ2VkGAIgASgIEhUKDW5hbWVfd2FzX2hlbGQYAyABKAgi0AEKD1RyYW5zYWN0UmVxdWVzdBIjCgZ3cml0ZXIYASABKAsyEy50YWZmcmFpbC52MS5Xcml0ZXISDgoGbnVtYmVyGAIgASgFEi0KCXBvc2l0aW9ucxgDIAMoCzIaLnRhZmZyYWlsLnYxLkdyb3VwUG9zaXRpb24SKgoHcmVjb3JkcxgEIAMoCzIZLnRhZmZyYWlsLnYxLlRvcGljUmVjb3JkcxItCgZzaGFyZXMYBSADKAsyHS50YWZmcmFpbC52MS5UcmFuc2FjdGlvblNoYXJlImwKDFRvcGljUmVjb3JkcxINCgV0b3BpYxgBIAEoCRInCgdyZWNvcmRzGAIgAygLMhYudGFmZnJhaWwudjEuTmV3UmVjb3JkEhYKCXBhcnRpdGlvbhgDIAEoBUgAiAEBQgwKCl9wYXJ0aXRpb24iXAoQVHJhbnNhY3Rpb25TaGFyZRINCgV0b3BpYxgBIAEoCRIQCgh0b3BpY19pZBgCIAEoCRIRCglwYXJ0aXRpb24YAyABKAUSFAoMcmVjb3JkX2NvdW50GAQgASgFIhIKEFRyYW5zYWN0UmVzcG9uc2UiTAoSQ2xvc2VXcml0ZXJSZXF1ZXN0EiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchIRCglrZWVwX25hbWUYAiABKAgiLgoTQ2xvc2VXcml0ZXJSZXNwb25zZRIXCg9jb21taXR0ZWRfY291bnQYASABKAUiKwoXTGlzdFRyYW5zYWN0aW9uc1JlcXVlc3QSEAoIZ3JvdXBfaWQYASABKAkigQEKGExpc3RUcmFuc2FjdGlvbnNSZXNwb25zZRIyCgx0cmFuc2FjdGlvbnMYASADKAsyHC50YWZmcmFpbC52MS5PcGVuVHJhbnNhY3Rpb24SEQoJdHJ1bmNhdGVkGAIgASgIEh4KFnVucmVhY2hhYmxlX2Jyb2tlcl9pZHMYAyADKAUipAEKD09wZW5UcmFuc2FjdGlvbhIjCgZ3cml0ZXIYASABKAsyEy50YWZmcmFpbC52MS5Xcml0ZXISDgoGbnVtYmVyGAIgASgFEg0KBXRvcGljGAMgASgJEhEKCXBhcnRpdGlvbhgEIAEoBRIUCgxmaXJzdF9vZmZzZXQYBSABKAMSFAoMcmVjb3JkX2NvdW50GAYgASgDEg4KBmFnZV9tcxgHIAEoAyIqChZEZXNjcmliZVdyaXRlcnNSZXF1ZXN0EhAKCGdyb3VwX2lkGAEgASgJIl0KF0Rlc2NyaWJlV3JpdGVyc1Jlc3BvbnNlEi8KB3dyaXRlcnMYASADKAsyHi50YWZmcmFpbC52MS5Xcml0ZXJEZXNjcmlwdGlvbhIRCgl0cnVuY2F0ZWQYAiABKAgi9AEKEVdyaXRlckRlc2NyaXB0aW9uEiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchIMCgRuYW1lGAIgASgJEhEKCW1lbWJlcl9pZBgDIAEoCRISCgp0aW1lb3V0X21zGAQgASgFEhcKD2NvbW1pdHRlZF9jb3VudBgFIAEoBRIUCgxjbG9zZWRfY2F1c2UYBiABKAkSFAoMdXNlZF90aW1lX21zGAcgASgDEhYKDnVubWFya2VkX2NvdW50GAggASgFEigKBnN0YWdlZBgJIAEoCzIYLnRhZmZyYWlsLnYxLlN0YWdlZFN0YXRlImcKF0Fib3J0VHJhbnNhY3Rpb25SZXF1ZXN0EiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchInCgVmb3JjZRgCIAEoCzIYLnRhZmZyYWlsLnYxLkZvcmNlZEFib3J0Ij8KC0ZvcmNlZEFib3J0Eg0KBXRvcGljGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoBRIOCgZudW1iZXIYAyABKAUiTAoYQWJvcnRUcmFuc2FjdGlvblJlc3BvbnNlEhwKD2NvbW1pdHRlZF9jb3VudBgBIAEoBUgAiAEBQhIKEF9jb21taXR0ZWRfY291bnQihwEKC1N0YWdlZFN0YXRlEg4KBm51bWJlchgBIAEoBRIRCgljb21taXR0ZWQYAiABKAgSDAoEb3BlbhgDIAEoCBIVCg1iZWdpbl90aW1lX21zGAQgASgDEjAKCnBhcnRpdGlvbnMYBSADKAsyHC50YWZmcmFpbC52MS5TdGFnZWRQYXJ0aXRpb24iMwoPU3RhZ2VkUGFydGl0aW9uEg0KBXRvcGljGAEgASgJEhEKCXBhcnRpdGlvbhgCIAEoBSKDAQoXQWRkVG9UcmFuc2FjdGlvblJlcXVlc3QSIwoGd3JpdGVyGAEgASgLMhMudGFmZnJhaWwudjEuV3JpdGVyEjAKCnBhcnRpdGlvbnMYAiADKAsyHC50YWZmcmFpbC52MS5TdGFnZWRQYXJ0aXRpb24SEQoJZ3JvdXBfaWRzGAMgAygJIioKGEFkZFRvVHJhbnNhY3Rpb25SZXNwb25zZRIOCgZudW1iZXIYASABKAUiaAoVU3RhZ2VQb3NpdGlvbnNSZXF1ZXN0EiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchIqCgZjb21taXQYAiABKAsyGi50YWZmcmFpbC52MS5Db21taXRSZXF1ZXN0IkUKFlN0YWdlUG9zaXRpb25zUmVzcG9uc2USKwoGY29tbWl0GAEgASgLMhsudGFmZnJhaWwudjEuQ29tbWl0UmVzcG9uc2UibAoVRW5kVHJhbnNhY3Rpb25SZXF1ZXN0EiMKBndyaXRlchgBIAEoCzITLnRhZmZyYWlsLnYxLldyaXRlchITCgZudW1iZXIYAiABKAVIAIgBARIOCgZjb21taXQYAyABKAhCCQoHX251bWJlciIrChZFbmRUcmFuc2FjdGlvblJlc3BvbnNlEhEKCWNvbW1pdHRlZBgBIAEoCDK1BgoSVHJhbnNhY3Rpb25TZXJ2aWNlEk0KCk9wZW5Xcml0ZXISHi50YWZmcmFpbC52MS5PcGVuV3JpdGVyUmVxdWVzdBofLnRhZmZyYWlsLnYxLk9wZW5Xcml0ZXJSZXNwb25zZRJHCghUcmFuc2FjdBIcLnRhZmZyYWlsLnYxLlRyYW5zYWN0UmVxdWVzdBodLnRhZmZyYWlsLnYxLlRyYW5zYWN0UmVzcG9uc2USUAoLQ2xvc2VXcml0ZXISHy50YWZmcmFpbC52MS5DbG9zZVdyaXRlclJlcXVlc3QaIC50YWZmcmFpbC52MS5DbG9zZVdyaXRlclJlc3BvbnNlEl8KEExpc3RUcmFuc2FjdGlvbnMSJC50YWZmcmFpbC52MS5MaXN0VHJhbnNhY3Rpb25zUmVxdWVzdBolLnRhZmZyYWlsLnYxLkxpc3RUcmFuc2FjdGlvbnNSZXNwb25zZRJcCg9EZXNjcmliZVdyaXRlcnMSIy50YWZmcmFpbC52MS5EZXNjcmliZVdyaXRlcnNSZXF1ZXN0GiQudGFmZnJhaWwudjEuRGVzY3JpYmVXcml0ZXJzUmVzcG9uc2USXwoQQWJvcnRUcmFuc2FjdGlvbhIkLnRhZmZyYWlsLnYxLkFib3J0VHJhbnNhY3Rpb25SZXF1ZXN0GiUudGFmZnJhaWwudjEuQWJvcnRUcmFuc2FjdGlvblJlc3BvbnNlEl8KEEFkZFRvVHJhbnNhY3Rpb24SJC50YWZmcmFpbC52MS5BZGRUb1RyYW5zYWN0aW9uUmVxdWVzdBolLnRhZmZyYWlsLnYxLkFkZFRvVHJhbnNhY3Rpb25SZXNwb25zZRJZCg5TdGFnZVBvc2l0aW9ucxIiLnRhZmZyYWlsLnYxLlN0YWdlUG9zaXRpb25zUmVxdWVzdBojLnRhZmZyYWlsLnYxLlN0YWdlUG9zaXRpb25zUmVzcG9uc2USWQoORW5kVHJhbnNhY3Rpb24SIi50YWZmcmFpbC52MS5FbmRUcmFuc2FjdGlvblJlcXVlc3QaIy50YWZmcmFpbC52MS5FbmRUcmFuc2FjdGlvblJlc3BvbnNlQmUKEmlvLnRhZmZyYWlsLmFwaS52MUIXVHJhbnNhY3Rpb25TZXJ2aWNlUHJvdG9QAVomdGFmZnJhaWwuaW8vYXBpL3RhZmZyYWlsL3YxO3RhZmZyYWlsdjGqAgtUYWZmcmFpbC5WMWIGcHJvdG8z", [file_taffrail_v1_group_service, file_taffrail_v1_log_service]);
 
 /**
  * @generated from message taffrail.v1.Writer
@@ -71,6 +71,11 @@ export type OpenWriterRequest = Message<"taffrail.v1.OpenWriterRequest"> & {
    * @generated from field: int64 instance_id = 6;
    */
   instanceId: bigint;
+
+  /**
+   * @generated from field: bool staged = 7;
+   */
+  staged: boolean;
 };
 
 /**
@@ -88,6 +93,16 @@ export type OpenWriterResponse = Message<"taffrail.v1.OpenWriterResponse"> & {
    * @generated from field: taffrail.v1.Writer writer = 1;
    */
   writer?: Writer | undefined;
+
+  /**
+   * @generated from field: bool staged = 2;
+   */
+  staged: boolean;
+
+  /**
+   * @generated from field: bool name_was_held = 3;
+   */
+  nameWasHeld: boolean;
 };
 
 /**
@@ -418,6 +433,11 @@ export type WriterDescription = Message<"taffrail.v1.WriterDescription"> & {
    * @generated from field: int32 unmarked_count = 8;
    */
   unmarkedCount: number;
+
+  /**
+   * @generated from field: taffrail.v1.StagedState staged = 9;
+   */
+  staged?: StagedState | undefined;
 };
 
 /**
@@ -494,6 +514,192 @@ export const AbortTransactionResponseSchema: GenMessage<AbortTransactionResponse
   messageDesc(file_taffrail_v1_transaction_service, 17);
 
 /**
+ * @generated from message taffrail.v1.StagedState
+ */
+export type StagedState = Message<"taffrail.v1.StagedState"> & {
+  /**
+   * @generated from field: int32 number = 1;
+   */
+  number: number;
+
+  /**
+   * @generated from field: bool committed = 2;
+   */
+  committed: boolean;
+
+  /**
+   * @generated from field: bool open = 3;
+   */
+  open: boolean;
+
+  /**
+   * @generated from field: int64 begin_time_ms = 4;
+   */
+  beginTimeMs: bigint;
+
+  /**
+   * @generated from field: repeated taffrail.v1.StagedPartition partitions = 5;
+   */
+  partitions: StagedPartition[];
+};
+
+/**
+ * Describes the message taffrail.v1.StagedState.
+ * Use `create(StagedStateSchema)` to create a new message.
+ */
+export const StagedStateSchema: GenMessage<StagedState> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 18);
+
+/**
+ * @generated from message taffrail.v1.StagedPartition
+ */
+export type StagedPartition = Message<"taffrail.v1.StagedPartition"> & {
+  /**
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * @generated from field: int32 partition = 2;
+   */
+  partition: number;
+};
+
+/**
+ * Describes the message taffrail.v1.StagedPartition.
+ * Use `create(StagedPartitionSchema)` to create a new message.
+ */
+export const StagedPartitionSchema: GenMessage<StagedPartition> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 19);
+
+/**
+ * @generated from message taffrail.v1.AddToTransactionRequest
+ */
+export type AddToTransactionRequest = Message<"taffrail.v1.AddToTransactionRequest"> & {
+  /**
+   * @generated from field: taffrail.v1.Writer writer = 1;
+   */
+  writer?: Writer | undefined;
+
+  /**
+   * @generated from field: repeated taffrail.v1.StagedPartition partitions = 2;
+   */
+  partitions: StagedPartition[];
+
+  /**
+   * @generated from field: repeated string group_ids = 3;
+   */
+  groupIds: string[];
+};
+
+/**
+ * Describes the message taffrail.v1.AddToTransactionRequest.
+ * Use `create(AddToTransactionRequestSchema)` to create a new message.
+ */
+export const AddToTransactionRequestSchema: GenMessage<AddToTransactionRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 20);
+
+/**
+ * @generated from message taffrail.v1.AddToTransactionResponse
+ */
+export type AddToTransactionResponse = Message<"taffrail.v1.AddToTransactionResponse"> & {
+  /**
+   * @generated from field: int32 number = 1;
+   */
+  number: number;
+};
+
+/**
+ * Describes the message taffrail.v1.AddToTransactionResponse.
+ * Use `create(AddToTransactionResponseSchema)` to create a new message.
+ */
+export const AddToTransactionResponseSchema: GenMessage<AddToTransactionResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 21);
+
+/**
+ * @generated from message taffrail.v1.StagePositionsRequest
+ */
+export type StagePositionsRequest = Message<"taffrail.v1.StagePositionsRequest"> & {
+  /**
+   * @generated from field: taffrail.v1.Writer writer = 1;
+   */
+  writer?: Writer | undefined;
+
+  /**
+   * @generated from field: taffrail.v1.CommitRequest commit = 2;
+   */
+  commit?: CommitRequest | undefined;
+};
+
+/**
+ * Describes the message taffrail.v1.StagePositionsRequest.
+ * Use `create(StagePositionsRequestSchema)` to create a new message.
+ */
+export const StagePositionsRequestSchema: GenMessage<StagePositionsRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 22);
+
+/**
+ * @generated from message taffrail.v1.StagePositionsResponse
+ */
+export type StagePositionsResponse = Message<"taffrail.v1.StagePositionsResponse"> & {
+  /**
+   * @generated from field: taffrail.v1.CommitResponse commit = 1;
+   */
+  commit?: CommitResponse | undefined;
+};
+
+/**
+ * Describes the message taffrail.v1.StagePositionsResponse.
+ * Use `create(StagePositionsResponseSchema)` to create a new message.
+ */
+export const StagePositionsResponseSchema: GenMessage<StagePositionsResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 23);
+
+/**
+ * @generated from message taffrail.v1.EndTransactionRequest
+ */
+export type EndTransactionRequest = Message<"taffrail.v1.EndTransactionRequest"> & {
+  /**
+   * @generated from field: taffrail.v1.Writer writer = 1;
+   */
+  writer?: Writer | undefined;
+
+  /**
+   * @generated from field: optional int32 number = 2;
+   */
+  number?: number | undefined;
+
+  /**
+   * @generated from field: bool commit = 3;
+   */
+  commit: boolean;
+};
+
+/**
+ * Describes the message taffrail.v1.EndTransactionRequest.
+ * Use `create(EndTransactionRequestSchema)` to create a new message.
+ */
+export const EndTransactionRequestSchema: GenMessage<EndTransactionRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 24);
+
+/**
+ * @generated from message taffrail.v1.EndTransactionResponse
+ */
+export type EndTransactionResponse = Message<"taffrail.v1.EndTransactionResponse"> & {
+  /**
+   * @generated from field: bool committed = 1;
+   */
+  committed: boolean;
+};
+
+/**
+ * Describes the message taffrail.v1.EndTransactionResponse.
+ * Use `create(EndTransactionResponseSchema)` to create a new message.
+ */
+export const EndTransactionResponseSchema: GenMessage<EndTransactionResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_transaction_service, 25);
+
+/**
  * @generated from service taffrail.v1.TransactionService
  */
 export const TransactionService: GenService<{
@@ -544,6 +750,30 @@ export const TransactionService: GenService<{
     methodKind: "unary";
     input: typeof AbortTransactionRequestSchema;
     output: typeof AbortTransactionResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.TransactionService.AddToTransaction
+   */
+  addToTransaction: {
+    methodKind: "unary";
+    input: typeof AddToTransactionRequestSchema;
+    output: typeof AddToTransactionResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.TransactionService.StagePositions
+   */
+  stagePositions: {
+    methodKind: "unary";
+    input: typeof StagePositionsRequestSchema;
+    output: typeof StagePositionsResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.TransactionService.EndTransaction
+   */
+  endTransaction: {
+    methodKind: "unary";
+    input: typeof EndTransactionRequestSchema;
+    output: typeof EndTransactionResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_taffrail_v1_transaction_service, 0);

@@ -71,6 +71,7 @@ public final class BackupTranslator {
         } else if (change instanceof BackupChange.Origin origin) {
             proto.getOriginBuilder()
                     .setPoint(toProto(origin.point()))
+                    .setFirstProducerId(origin.firstProducerId())
                     .setRehearsal(origin.isRehearsal())
                     .setReleased(origin.isReleased());
             origin.createdMs().ifPresent(proto.getOriginBuilder()::setCreatedMs);
@@ -115,6 +116,7 @@ public final class BackupTranslator {
     private static BackupChange toModel(BackupOrigin proto) {
         return new BackupChange.Origin(
                 toModel(proto.getPoint()),
+                proto.getFirstProducerId(),
                 proto.getRehearsal(),
                 proto.hasCreatedMs() ? OptionalLong.of(proto.getCreatedMs()) : OptionalLong.empty(),
                 proto.getReleased());

@@ -248,7 +248,7 @@ public final class KafkaGateway implements AutoCloseable {
                 new Coordinator(
                         address().toString(),
                         memory.groupBytes(),
-                        GroupReports::members,
+                        GroupReports::report,
                         groupThread);
         SignedInUsers users = new SignedInUsers();
         services =

@@ -14,6 +14,9 @@ public final class TransactionLimits {
 
     public static final int MAX_POSITIONS = 1_000;
 
+    /** Maximum number of groups whose positions a staged writer moves in it. */
+    public static final int MAX_GROUPS = 100;
+
     /**
      * Maximum encoded size of its positions, which must fit into one batch with the writer (T5).
      */

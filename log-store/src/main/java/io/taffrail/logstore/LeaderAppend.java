@@ -17,6 +17,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.WriterIds;
@@ -119,6 +120,11 @@ final class LeaderAppend {
             ByteBuffer header = prepared.get(i);
             SequenceCheck check = checkSequence(batch, soFar);
             if (check instanceof SequenceCheck.Duplicate duplicate) {
+                Optional<LogFailure> ended = TransactionCheck.refusalOfDuplicate(batch, producers);
+                if (ended.isPresent()) {
+                    results.add(new Rejected(ended.get()));
+                    return;
+                }
                 if (!trueRetries.contains(i)) {
                     unchecked.add(new Retry(i, soFar.batchesOf(batch.producerId())));
                 }
@@ -159,7 +165,10 @@ final class LeaderAppend {
         boolean isUnknown =
                 check instanceof SequenceCheck.Refused refused
                         && refused.error() == LogError.UNKNOWN_PRODUCER;
-        return isUnknown && batch.anyFirstSequence() && !WriterIds.isWriter(batch.producerId())
+        return isUnknown
+                        && batch.anyFirstSequence()
+                        && (!WriterIds.isWriter(batch.producerId())
+                                || batch.producerEpoch() == Markers.STAGED)
                 ? new SequenceCheck.First()
                 : check;
     }

@@ -7,6 +7,7 @@ import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.batch.EntryCheck;
@@ -15,8 +16,10 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Search of a closed log for the places where entries are damaged or missing. Not thread-safe. */
 final class LogHoles {
@@ -39,6 +42,7 @@ final class LogHoles {
     private final List<Hole> holes = new ArrayList<>();
     private final List<SegmentFile> overlapping = new ArrayList<>();
     private final TransactionStates transactions = new TransactionStates();
+    private final List<UndecidedShare> cut = new ArrayList<>();
     private final long logStartOffset;
     private SegmentFile segment;
     private long position; // after the last valid entry
@@ -81,7 +85,26 @@ final class LogHoles {
 
     /** Returns the transactions that have intact batches and no intact marker, the oldest first. */
     List<UndecidedShare> withoutMarker() {
-        return transactions.open();
+        return Stream.concat(cut.stream(), transactions.open().stream())
+                .sorted(Comparator.comparingLong(UndecidedShare::firstOffset))
+                .toList();
+    }
+
+    /**
+     * Sets the share of a staged writer aside if a hole has followed it. The hole may have held its
+     * marker, and the writer's next transaction must not decide it.
+     */
+    private void cutAtHole(TransactionId id) {
+        if (id.number() == Markers.STAGED && !holes.isEmpty()) {
+            transactions
+                    .find(id)
+                    .filter(open -> open.lastOffset() < holes.get(holes.size() - 1).fromOffset())
+                    .ifPresent(
+                            open -> {
+                                cut.add(open);
+                                transactions.forget(id);
+                            });
+        }
     }
 
     private void take(LogStep step) throws IOException {
@@ -99,6 +122,7 @@ final class LogHoles {
             epoch = RecordBatchLayout.leaderEpoch(entry.buffer(), entry.at());
             timeMs = RecordBatchLayout.appendTimeMs(entry.buffer(), entry.at());
             if (offset > logStartOffset && Markers.isOfTransaction(entry.buffer(), entry.at())) {
+                cutAtHole(TransactionId.of(entry.buffer(), entry.at()));
                 transactions.stored(entry.buffer(), entry.at());
                 transactions.forgetAbortedBelow(Long.MAX_VALUE);
             }

@@ -15,8 +15,8 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -25,12 +25,14 @@ import java.util.stream.Collectors;
  * abort records that readers have already got. Not thread-safe.
  */
 final class LostMarkers {
-    private final Set<TransactionId> open;
+    private final Map<TransactionId, Long> open; // with their first offsets
     private final AbortedRanges aborted;
 
     /** Takes the state of a log before it is closed. */
     LostMarkers(PartitionLog log, LogFiles stored) {
-        open = log.openTransactions().stream().map(UndecidedShare::id).collect(Collectors.toSet());
+        open =
+                log.openTransactions().stream()
+                        .collect(Collectors.toMap(UndecidedShare::id, UndecidedShare::firstOffset));
         AbortFiles files = new AbortFiles(log.context().on(stored.files()));
         List<Segment> segments = log.segments();
         aborted =
@@ -52,7 +54,7 @@ final class LostMarkers {
      * them as open too, because its leader then asks their coordinator.
      */
     Optional<ProducedBatch> of(UndecidedShare share, LogFiles stored) throws IOException {
-        return open.contains(share.id())
+        return open.getOrDefault(share.id(), Long.MAX_VALUE) <= share.lastOffset()
                 ? Optional.empty()
                 : Optional.of(
                         Markers.of(
@@ -65,11 +67,15 @@ final class LostMarkers {
                 if (walk.next().orElseThrow() instanceof LogStep.Entry entry
                         && TransactionId.of(entry.buffer(), entry.at()).equals(share.id())
                         && mayBeAborted(entry)) {
-                    return RecordBatchLayout.baseSequence(entry.buffer(), entry.at());
+                    return share.number() == Markers.STAGED
+                            ? 0
+                            : RecordBatchLayout.baseSequence(entry.buffer(), entry.at());
                 }
             }
         }
-        return Math.toIntExact(share.endSequence());
+        return share.number() == Markers.STAGED
+                ? Markers.ALL
+                : Math.toIntExact(share.endSequence());
     }
 
     private boolean mayBeAborted(LogStep.Entry entry) {

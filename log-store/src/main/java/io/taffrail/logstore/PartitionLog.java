@@ -553,6 +553,33 @@ public final class PartitionLog implements AutoCloseable {
                 });
     }
 
+    /**
+     * Ends the share of a staged writer if it still begins at {@code firstOffset}. Otherwise
+     * appends a marker that ends nothing, whose commit shows that this is the true leader (K4).
+     */
+    public AppendResult appendStagedMarker(
+            long writerId, OptionalLong firstOffset, boolean commits, int leaderEpoch)
+            throws IOException {
+        LeaderAppend append =
+                new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
+        return changes.run(
+                () -> {
+                    boolean isOpen =
+                            openTransaction(new TransactionId(writerId, Markers.STAGED))
+                                    .filter(
+                                            open ->
+                                                    firstOffset.equals(
+                                                            OptionalLong.of(open.firstOffset())))
+                                    .isPresent();
+                    append.mark(
+                            isOpen
+                                    ? Markers.of(
+                                            writerId, Markers.STAGED, commits ? Markers.ALL : 0)
+                                    : Markers.of(writerId, 0, 0));
+                    return writer.append(append, OptionalLong.empty()).get(0);
+                });
+    }
+
     private boolean holds(UndecidedShare open, ConfirmedShare share) {
         return open.firstOffset() <= share.lastOffset()
                 && share.lastOffset() <= open.lastOffset()

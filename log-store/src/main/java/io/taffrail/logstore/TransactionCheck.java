@@ -4,13 +4,17 @@ package io.taffrail.logstore;
 import static io.taffrail.logstore.transaction.TransactionStates.MAX_OPEN;
 
 import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.producer.SequencedBatch;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.TransactionLimits;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.RecordBatchLayout;
+import java.util.List;
 import java.util.Optional;
 
 /** Checks of a transaction's batch, before a leader appends it. They need the log's lock. */
@@ -50,6 +54,35 @@ final class TransactionCheck {
                         TransactionLimits.exceeded(
                                 TransactionLimits.MAX_RECORDS, "records in a partition"))
                 : Optional.empty();
+    }
+
+    /**
+     * Refuses the used sequences of a staged writer unless its open share has them. Their originals
+     * may be aborted (K7).
+     */
+    static Optional<LogFailure> refusalOfDuplicate(ProducedBatch batch, ProducerStates producers) {
+        if (!Markers.isStaged(batch.producerId(), batch.producerEpoch())) {
+            return Optional.empty();
+        }
+        List<SequencedBatch> last = producers.batchesOf(batch.producerId());
+        int expected =
+                last.isEmpty()
+                        ? 0
+                        : RecordBatchLayout.sequenceAfter(
+                                last.get(last.size() - 1).lastSequence(), 1);
+        int behind = (expected - batch.baseSequence()) & Integer.MAX_VALUE;
+        return producers
+                        .transactions()
+                        .find(new TransactionId(batch.producerId(), Markers.STAGED))
+                        .filter(open -> behind <= open.records())
+                        .isPresent()
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                        LogError.OUT_OF_ORDER_SEQUENCE,
+                                        "sequence %d was used in an earlier transaction; expected %d"
+                                                .formatted(batch.baseSequence(), expected))
+                                .with("expected_sequence", expected));
     }
 
     private static Optional<LogFailure> refusalOfNew(

@@ -328,11 +328,10 @@ final class ConfigTable {
             new ConfigKey<>(
                     "transactions.max.timeout.ms",
                     ValueType.millis(
-                            Duration.ofSeconds(1),
-                            Duration.ofMillis(GroupLimits.MAX_TRANSACTION_MS)),
+                            Duration.ofSeconds(1), Duration.ofMillis(GroupLimits.MAX_STAGED_MS)),
                     Integer.toString(GroupLimits.MAX_TRANSACTION_MS),
                     "Maximum time for which a transaction may stay open and hold up readers, even if"
-                            + " its writer has chosen a longer timeout. Should be the same on every broker.");
+                            + " its writer has chosen a longer timeout. A Kafka client with a longer `transaction.timeout.ms` is refused. Should be the same on every broker.");
     static final ConfigKey<Long> FETCH_BUFFER =
             new ConfigKey<>(
                     "fetch.buffer.bytes",

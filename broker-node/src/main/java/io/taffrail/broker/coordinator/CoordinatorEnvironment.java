@@ -18,6 +18,7 @@ import java.util.function.Supplier;
  * @param starts finds the offsets at which groups start
  * @param views finds what the logs hold around positions
  * @param shares appends the markers of transactions
+ * @param writers reaches the other coordinators of a staged writer
  * @param counts counts events for metrics
  * @param queues returns the reader of the queues in one log
  */
@@ -29,6 +30,7 @@ public record CoordinatorEnvironment(
         StartOffsets starts,
         LogViews views,
         ShareLeaders shares,
+        WriterAccess writers,
         GroupCounts counts,
         GroupMemory memory,
         GroupTimeouts timeouts,

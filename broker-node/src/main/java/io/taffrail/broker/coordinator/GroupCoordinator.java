@@ -11,11 +11,14 @@ import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Decision;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupLimits;
+import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.group.StageEvent;
 import io.taffrail.broker.group.StartQuery;
 import io.taffrail.broker.group.WriterShare;
+import io.taffrail.broker.group.WriterTable;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
@@ -61,6 +64,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final PositionReview review;
     private final PendingMarkers markers;
     private final MarkerWaits markerWaits = new MarkerWaits();
+    private final StagedEndings endings;
+    private final PendingInquiries inquiries;
     private final ExpiryWatch expiry;
 
     private CoordinatorState state;
@@ -90,6 +95,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         this.time = loop.time();
         this.review = new PositionReview(state, environment, this::add);
         this.markers = new PendingMarkers(environment);
+        this.endings = new StagedEndings(this, environment);
+        this.inquiries = new PendingInquiries(environment, this::add);
         this.expiry = new ExpiryWatch(writtenMs, time.now());
     }
 
@@ -97,6 +104,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     void start() {
         environment.memory().add(state);
         markOnceCommitted(PendingMarkers.of(state.table().writers()));
+        state.table().writers().all().forEach(endings::note);
         loop.start(List.of(this, queues));
     }
 
@@ -148,13 +156,32 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
      * with a {@link StatusRuntimeException} if that takes too long.
      */
     public CompletableFuture<Void> awaitMarkers(String groupId) {
+        return awaitMarkers(writers -> writers.unsettled(groupId));
+    }
+
+    /** Does the same for the last transaction of a staged writer (K5). */
+    public CompletableFuture<Void> awaitMarkers(long writerId) {
+        return awaitMarkers(
+                writers ->
+                        writers.find(writerId).filter(writer -> !writer.isSettled()).isPresent()
+                                ? List.of(writerId)
+                                : List.of());
+    }
+
+    private CompletableFuture<Void> awaitMarkers(Function<WriterTable, List<Long>> unsettled) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         environment.run(
                 () -> {
-                    markerWaits.add(state.table().writers().unsettled(groupId), time.ms(), done);
+                    markerWaits.add(unsettled.apply(state.table().writers()), time.ms(), done);
                     loop.ended().ifPresent(markerWaits::end);
                 });
         return done;
+    }
+
+    /** Like {@link #ask}, but first gathers the reports for the markers (K4). */
+    public CompletableFuture<Reply> end(StageEvent.End event) {
+        return CompletableFuture.completedFuture(event)
+                .thenComposeAsync(endings::end, environment::run);
     }
 
     /**
@@ -240,6 +267,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         markerWaits.tick(state.table().writers(), nowMs);
         markers.tick(state.table().writers(), nowMs);
         markers.takeConfirmed().ifPresent(this::add);
+        endings.tick(nowMs);
+        inquiries.tick(state.table().pending(), nowMs);
         expiry.tick(time.now()).ifPresent(this::putFirst);
         if (!waiting.isEmpty()
                 || !state.rosters().isEmpty()
@@ -336,6 +365,11 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
         state = decision.next();
         markerWaits.tick(state.table().writers(), now.ms());
+        for (GroupRecord record : decision.records()) {
+            if (record instanceof GroupRecord.OfWriter writer) {
+                writer.value().ifPresent(value -> endings.note(writer.writerId(), value));
+            }
+        }
         count(decision);
         decision.messages().forEach(message -> loop.sendLater(() -> members.send(message)));
         holdUntilSent(tasks, decision);

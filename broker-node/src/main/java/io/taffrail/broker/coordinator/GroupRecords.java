@@ -9,6 +9,7 @@ import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredClaim;
 import io.taffrail.api.internal.v1.StoredGroup;
 import io.taffrail.api.internal.v1.StoredLease;
+import io.taffrail.api.internal.v1.StoredPending;
 import io.taffrail.api.internal.v1.StoredWriter;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.GroupEntry;
@@ -35,6 +36,7 @@ import org.pcollections.TreePMap;
  *   'G' group id                                                          a group
  *   'P' topic id (16 bytes), partition (4 bytes, big-endian), group id    its claim to a partition
  *   'W' producer id (8 bytes, big-endian)                           a writer
+ * 'X' producer id (8 bytes, big-endian), group id            its pending positions
  * </pre>
  *
  * Values are protobuf messages. A rewritten value keeps the fields of newer versions.
@@ -43,6 +45,7 @@ final class GroupRecords {
     private static final byte GROUP = 'G';
     private static final byte PARTITION = 'P';
     private static final byte WRITER = 'W';
+    private static final byte PENDING = 'X';
 
     private GroupRecords() {}
 
@@ -67,6 +70,13 @@ final class GroupRecords {
                     .array();
         }
         byte[] groupId = record.groupId().getBytes(UTF_8);
+        if (record instanceof GroupRecord.OfPending pending) {
+            return ByteBuffer.allocate(1 + Long.BYTES + groupId.length)
+                    .put(PENDING)
+                    .putLong(pending.writerId())
+                    .put(groupId)
+                    .array();
+        }
         if (record instanceof GroupRecord.OfPartition claim) {
             ByteBuffer key =
                     ByteBuffer.allocate(1 + TopicId.BYTES + Integer.BYTES + groupId.length);
@@ -79,6 +89,11 @@ final class GroupRecords {
 
     /** Returns the value, or null for a record that deletes its key. */
     static byte[] value(GroupRecord record) {
+        if (record instanceof GroupRecord.OfPending pending) {
+            return pending.value()
+                    .map(value -> StagedRecords.stored(value).toByteArray())
+                    .orElse(null);
+        }
         if (record instanceof GroupRecord.OfWriter writer) {
             return writer.value().map(value -> stored(value).toByteArray()).orElse(null);
         }
@@ -92,8 +107,9 @@ final class GroupRecords {
 
     private static StoredWriter stored(WriterEntry writer) {
         WriterTerms terms = writer.terms();
-        return StoredWriter.newBuilder()
-                .setGroupId(terms.groupId())
+        StoredWriter.Builder stored = StoredWriter.newBuilder();
+        writer.stage().map(StagedRecords::stored).ifPresent(stored::setStage);
+        return stored.setGroupId(terms.groupId())
                 .setName(terms.name())
                 .setReplaces(terms.replaces())
                 .setMemberId(terms.memberId())
@@ -179,6 +195,18 @@ final class GroupRecords {
                                     ? Optional.empty()
                                     : Optional.of(writer(StoredWriter.parseFrom(value.get())))));
         }
+        if (kind == PENDING && rest.remaining() > Long.BYTES) {
+            long writerId = rest.getLong();
+            return Optional.of(
+                    new GroupRecord.OfPending(
+                            UTF_8.decode(rest).toString(),
+                            writerId,
+                            value.isEmpty()
+                                    ? Optional.empty()
+                                    : Optional.of(
+                                            StagedRecords.pending(
+                                                    StoredPending.parseFrom(value.get())))));
+        }
         if (kind == PARTITION && rest.remaining() > TopicId.BYTES + Integer.BYTES) {
             PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
             String groupId = UTF_8.decode(rest).toString();
@@ -258,6 +286,9 @@ final class GroupRecords {
                 GroupTranslator.unlessEmpty(stored.getClosedCause()),
                 stored.getUsedTimeMs(),
                 stored.getUnmarkedList().stream().map(ShareTranslator::toModel).toList(),
+                Optional.of(stored)
+                        .filter(StoredWriter::hasStage)
+                        .map(any -> StagedRecords.stage(stored.getStage())),
                 KeptFields.of(stored.getUnknownFields()));
     }
 }

@@ -238,7 +238,15 @@ public final class GroupRules {
         checkGroupId(request.getGroupId(), "group_id");
         checkLength(MAX_ID_BYTES, request.getName(), "name");
         checkMemberId(request.getMemberId(), "member_id");
-        checkWithin(GroupLimits.MAX_TRANSACTION_MS, request.getTimeoutMs(), "timeout_ms");
+        checkWithin(
+                request.getStaged() ? GroupLimits.MAX_STAGED_MS : GroupLimits.MAX_TRANSACTION_MS,
+                request.getTimeoutMs(),
+                "timeout_ms");
+        require(
+                !request.getStaged()
+                        || (!request.getName().isEmpty() && request.getMemberId().isEmpty()),
+                "staged",
+                "needs a name, and excludes member_id");
     }
 
     private static void checkCommitted(GroupPosition position, int index) throws RefusedException {

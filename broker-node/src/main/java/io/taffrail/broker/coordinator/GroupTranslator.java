@@ -5,7 +5,6 @@ import com.google.protobuf.ByteString;
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AssignmentChanges;
-import io.taffrail.api.v1.Assignor;
 import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.GroupMember;
 import io.taffrail.api.v1.GroupPosition;
@@ -27,6 +26,7 @@ import io.taffrail.broker.group.Progress;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.Terms;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.group.Assignor;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,9 +73,9 @@ public final class GroupTranslator {
                 orDefault(membership.getRejoinTimeoutMs(), USUAL_REJOIN_TIMEOUT_MS),
                 orDefault(membership.getReleaseTimeoutMs(), USUAL_RELEASE_TIMEOUT_MS),
                 toModel(membership.getStart()),
-                membership.getAssignor() == Assignor.ASSIGNOR_RANGE
-                        ? Terms.Assignor.RANGE
-                        : Terms.Assignor.UNIFORM,
+                membership.getAssignor() == io.taffrail.api.v1.Assignor.ASSIGNOR_RANGE
+                        ? Assignor.RANGE
+                        : Assignor.UNIFORM,
                 membership.getClientId(),
                 caller.address(),
                 caller.principal());

@@ -2,6 +2,7 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.group.WriterEntry;
 import io.taffrail.broker.group.WriterTable;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -10,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls that wait until partitions have confirmed the commits of closed writers (T2). They count as
- * requests in {@link GroupMemory}. Belongs to the coordinators' thread.
+ * Calls that wait until partitions have confirmed the outcomes of closed or staged writers (T2,
+ * K5). They count as requests in {@link GroupMemory}. Belongs to the coordinators' thread.
  */
 final class MarkerWaits {
     private static final long MAX_WAIT_MS = 3_000;
@@ -32,14 +33,14 @@ final class MarkerWaits {
         for (Wait wait : waits) {
             if (wait.writerIds().stream()
                     .flatMap(id -> writers.find(id).stream())
-                    .allMatch(writer -> writer.unmarked().isEmpty())) {
+                    .allMatch(WriterEntry::isSettled)) {
                 wait.done().complete(null);
             } else if (nowMs - wait.sinceMs() > MAX_WAIT_MS) {
                 fail(
                         wait,
                         LogFailure.of(
                                 LogError.LEADER_UNKNOWN,
-                                "commits of an earlier writer still wait for their partitions: try again, and check the cluster's health"));
+                                "the outcomes of earlier transactions still wait for their partitions: try again, and check the cluster's health"));
             }
         }
         waits.removeIf(wait -> wait.done().isDone());

@@ -12,7 +12,8 @@ public final class WriterLists {
     private static final int MAX_DESCRIBED = 1_000;
 
     private static final Comparator<WriterDescription> OPEN_AND_RECENT_FIRST =
-            Comparator.comparing((WriterDescription writer) -> writer.getClosedCause().isEmpty())
+            Comparator.comparing((WriterDescription writer) -> writer.getStaged().getOpen())
+                    .thenComparing(writer -> writer.getClosedCause().isEmpty())
                     .thenComparingLong(WriterDescription::getUsedTimeMs)
                     .reversed();
 
@@ -21,13 +22,20 @@ public final class WriterLists {
     /**
      * Returns the first writers.
      *
-     * @param truncated whether {@code writers} lacks some already
+     * @param parts lists that {@code writers} come from, which may lack some already
      */
-    public static DescribeWritersResponse of(Stream<WriterDescription> writers, boolean truncated) {
+    public static DescribeWritersResponse of(
+            Stream<WriterDescription> writers, DescribeWritersResponse... parts) {
         List<WriterDescription> all = writers.sorted(OPEN_AND_RECENT_FIRST).toList();
         return DescribeWritersResponse.newBuilder()
                 .addAllWriters(all.subList(0, Math.min(all.size(), MAX_DESCRIBED)))
-                .setTruncated(truncated || all.size() > MAX_DESCRIBED)
+                .setTruncated(
+                        all.size() > MAX_DESCRIBED
+                                || Stream.of(parts).anyMatch(DescribeWritersResponse::getTruncated))
+                .setOpenTruncated(
+                        (all.size() > MAX_DESCRIBED && all.get(MAX_DESCRIBED).getStaged().getOpen())
+                                || Stream.of(parts)
+                                        .anyMatch(DescribeWritersResponse::getOpenTruncated))
                 .build();
     }
 }

@@ -35,17 +35,28 @@ final class Commits {
         if (draft.table().claim(groupId, progress.partition()).isEmpty()) {
             refusal = storeFirst(draft, groupId, progress);
         } else if (event.rewinds()) {
-            refusal = replace(draft, groupId, progress);
+            refusal = replace(draft, groupId, progress, true);
         } else {
             refusal = store(draft, groupId, progress);
         }
         if (refusal.isEmpty()) {
+            PendingPositions.overtake(draft, groupId, progress.partition());
             Expiry.renew(draft, groupId, progress.partition());
         }
         if (progress.grant() == 0) {
             draft.share(groupId, Roster.Share.NOW); // it may have had no position before
         }
         return refusal;
+    }
+
+    /** Stores a position that was pending. Its room was taken then (K9). */
+    static void apply(Draft draft, String groupId, Progress progress) {
+        if (draft.table().claim(groupId, progress.partition()).isEmpty()) {
+            putFirst(draft, groupId, progress);
+        } else {
+            var unused = replace(draft, groupId, progress, false);
+        }
+        Expiry.renew(draft, groupId, progress.partition());
     }
 
     /** Returns why the sender of a position has no right to store it (G1, G17). */
@@ -91,16 +102,20 @@ final class Commits {
         Optional<LogFailure> refusal =
                 Growth.ofStored(draft, groupId, Sizes.ofClaim(progress.metadata()));
         if (refusal.isEmpty()) {
-            long nowMs = draft.now().wallMs();
-            draft.create(groupId, OptionalLong.of(nowMs));
-            draft.put(
-                    groupId,
-                    progress.partition(),
-                    Claim.startingAt(draft.nextGrant(), progress.position())
-                            .committed(progress.position(), progress.metadata(), nowMs)
-                            .withVerbatim(progress.verbatim()));
+            putFirst(draft, groupId, progress);
         }
         return refusal;
+    }
+
+    private static void putFirst(Draft draft, String groupId, Progress progress) {
+        long nowMs = draft.now().wallMs();
+        draft.create(groupId, OptionalLong.of(nowMs));
+        draft.put(
+                groupId,
+                progress.partition(),
+                Claim.startingAt(draft.nextGrant(), progress.position())
+                        .committed(progress.position(), progress.metadata(), nowMs)
+                        .withVerbatim(progress.verbatim()));
     }
 
     /**
@@ -118,18 +133,19 @@ final class Commits {
             return Optional.empty();
         }
         LogPosition to = moves ? progress.position() : claim.position(); // keeps its epoch
-        return write(draft, groupId, progress, claim, to);
+        return write(draft, groupId, progress, claim, to, true);
     }
 
     /**
      * Stores a position even if it is older (G8). A move back ends the grant as a reset does, so
      * that a former owner cannot undo it (G1).
      */
-    private static Optional<LogFailure> replace(Draft draft, String groupId, Progress progress) {
+    private static Optional<LogFailure> replace(
+            Draft draft, String groupId, Progress progress, boolean needsRoom) {
         Claim claim = draft.table().claim(groupId, progress.partition()).orElseThrow();
         LogPosition to = progress.position();
         if (!claim.hasPosition()) {
-            return write(draft, groupId, progress, claim, to);
+            return write(draft, groupId, progress, claim, to, needsRoom);
         }
         boolean isBeyondEnd = progress.verbatim().orElse(to).offset() > to.offset();
         if (isBeyondEnd
@@ -144,13 +160,19 @@ final class Commits {
         if (claim.position().isAfter(to)) {
             claim = claim.movedTo(to, draft.nextGrant()).withMetadata(claim.metadata());
         }
-        return write(draft, groupId, progress, claim, to);
+        return write(draft, groupId, progress, claim, to, needsRoom);
     }
 
     private static Optional<LogFailure> write(
-            Draft draft, String groupId, Progress progress, Claim claim, LogPosition to) {
+            Draft draft,
+            String groupId,
+            Progress progress,
+            Claim claim,
+            LogPosition to,
+            boolean needsRoom) {
         long growth = Sizes.ofClaim(progress.metadata()) - Sizes.ofClaim(claim.metadata());
-        Optional<LogFailure> refusal = Growth.ofStored(draft, groupId, growth);
+        Optional<LogFailure> refusal =
+                needsRoom ? Growth.ofStored(draft, groupId, growth) : Optional.empty();
         if (refusal.isEmpty()) {
             draft.put(
                     groupId,

@@ -54,6 +54,10 @@ public final class Coordinator {
             return Writers.open(draft, open);
         } else if (event instanceof Event.CloseWriter close) {
             return Writers.close(draft, close);
+        } else if (event instanceof StageEvent.OfWriter staged) {
+            return Stages.decide(draft, staged);
+        } else if (event instanceof StageEvent.OfGroup staged) {
+            return PendingPositions.decide(draft, staged);
         } else if (event instanceof Event.Marked marked) {
             Transactions.marked(draft, marked);
         } else if (event instanceof Event.Opened opened) {

@@ -161,4 +161,8 @@ public record CoordinatorState(
     public Optional<GroupEntry> group(String groupId) {
         return table.group(groupId).filter(GroupEntry::isSupported);
     }
+
+    public int leaderEpoch() {
+        return (int) (lastGrant >>> 32);
+    }
 }

@@ -27,8 +27,7 @@ final class Deletions {
                 draft.metadata()
                         .topic(named.getKey())
                         .map(topic -> new PartitionId(topic.topic().topicId(), number))
-                        .filter(partition -> draft.table().claim(groupId, partition).isPresent())
-                        .ifPresent(partition -> draft.delete(groupId, partition));
+                        .ifPresent(partition -> delete(draft, groupId, partition));
             }
         }
         if (event.forgetsTopics()) {
@@ -40,6 +39,13 @@ final class Deletions {
             KnownTopics.forget(draft, groupId, emptied);
         }
         return new Reply.Done();
+    }
+
+    private static void delete(Draft draft, String groupId, PartitionId partition) {
+        PendingPositions.overtake(draft, groupId, partition);
+        if (draft.table().claim(groupId, partition).isPresent()) {
+            draft.delete(groupId, partition);
+        }
     }
 
     static void deleteTopics(Draft draft, String groupId, Set<String> topics) {

@@ -99,6 +99,10 @@ final class Draft {
         return table;
     }
 
+    int leaderEpoch() {
+        return (int) (lastGrant >>> 32);
+    }
+
     long nextGrant() {
         check((int) lastGrant != -1, "this leader epoch has no grant left after %d", lastGrant);
         return ++lastGrant;

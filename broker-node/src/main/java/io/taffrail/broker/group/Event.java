@@ -9,7 +9,27 @@ import java.util.Map;
 import java.util.Optional;
 
 /** Input of the coordinator: a message, the end of a stream, a request, or passing time. */
-public sealed interface Event {
+public sealed interface Event
+        permits StageEvent,
+                Event.Opened,
+                Event.Heard,
+                Event.Ended,
+                Event.Dismissed,
+                Event.Commit,
+                Event.Lease,
+                Event.DeletePositions,
+                Event.StartsFound,
+                Event.MetadataChanged,
+                Event.Reset,
+                Event.Corrected,
+                Event.Delete,
+                Event.OpenWriter,
+                Event.CloseWriter,
+                Event.Transact,
+                Event.Resolve,
+                Event.Marked,
+                Event.Running,
+                Event.Tick {
     /** Returns the group that this event would create or delete, if there is one. */
     default Optional<String> namedGroup() {
         if (this instanceof Opened opened) {
@@ -23,7 +43,10 @@ public sealed interface Event {
         } else if (this instanceof Delete delete) {
             return Optional.of(delete.groupId());
         }
-        return this instanceof OpenWriter open
+        if (this instanceof StageEvent.Positions positions) {
+            return Optional.of(positions.groupId());
+        }
+        return this instanceof OpenWriter open && !open.isStaged()
                 ? Optional.of(open.terms().groupId())
                 : Optional.empty();
     }
@@ -151,7 +174,12 @@ public sealed interface Event {
      *
      * @param mayAlter whether the client may end the writer of another principal
      */
-    record OpenWriter(long writerId, WriterTerms terms, boolean mayAlter) implements Event {
+    record OpenWriter(long writerId, WriterTerms terms, boolean mayAlter, boolean isStaged)
+            implements Event {
+        public OpenWriter(long writerId, WriterTerms terms, boolean mayAlter) {
+            this(writerId, terms, mayAlter, false);
+        }
+
         public OpenWriter(long writerId, WriterTerms terms) {
             this(writerId, terms, false);
         }

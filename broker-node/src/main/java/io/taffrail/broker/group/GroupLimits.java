@@ -15,6 +15,11 @@ public record GroupLimits(long maxBytes, long transactionMs) {
     /** Longest timeout that a writer may ask for. */
     public static final int MAX_TRANSACTION_MS = 900_000;
 
+    /**
+     * The same for a staged writer, if {@link #transactionMs} allows it. Flink asks for an hour.
+     */
+    public static final int MAX_STAGED_MS = 86_400_000;
+
     /** Key of {@link #maxBytes} in the configuration. */
     public static final String SETTING = "groups.max.bytes";
 

@@ -5,8 +5,8 @@ import java.util.Optional;
 
 /**
  * Record of the coordinator's log. Its key is the group id, for {@link OfPartition} with the
- * partition, and for {@link OfWriter} the id of the writer. An empty value deletes the key. Only
- * the last record of each key counts (G5).
+ * partition, for {@link OfPending} with the writer, and for {@link OfWriter} the id of the writer.
+ * An empty value deletes the key. Only the last record of each key counts (G5).
  */
 public sealed interface GroupRecord {
     String groupId();
@@ -26,6 +26,14 @@ public sealed interface GroupRecord {
         @Override
         public Object key() {
             return writerId;
+        }
+    }
+
+    record OfPending(String groupId, long writerId, Optional<Pending> value)
+            implements GroupRecord {
+        @Override
+        public Object key() {
+            return new OfPending(groupId, writerId, Optional.empty());
         }
     }
 

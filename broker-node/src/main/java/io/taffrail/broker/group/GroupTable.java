@@ -16,10 +16,11 @@ import org.pcollections.TreePMap;
  */
 public final class GroupTable {
     public static final GroupTable EMPTY =
-            new GroupTable(TreePMap.empty(), WriterTable.EMPTY, 0, 0);
+            new GroupTable(TreePMap.empty(), WriterTable.EMPTY, PendingTable.EMPTY, 0, 0);
 
     private final PMap<String, Group> groups;
     private final WriterTable writers;
+    private final PendingTable pending;
     private final long highestGrant;
     private final long bytes;
 
@@ -32,7 +33,12 @@ public final class GroupTable {
     }
 
     private GroupTable(
-            PMap<String, Group> groups, WriterTable writers, long highestGrant, long bytes) {
+            PMap<String, Group> groups,
+            WriterTable writers,
+            PendingTable pending,
+            long highestGrant,
+            long bytes) {
+        this.pending = pending;
         this.writers = writers;
         this.groups = groups;
         this.highestGrant = highestGrant;
@@ -42,7 +48,15 @@ public final class GroupTable {
     /** Returns the table after one more record. */
     public GroupTable apply(GroupRecord record) {
         if (record instanceof GroupRecord.OfWriter writer) {
-            return new GroupTable(groups, writers.apply(writer), highestGrant, bytes);
+            return new GroupTable(groups, writers.apply(writer), pending, highestGrant, bytes);
+        }
+        if (record instanceof GroupRecord.OfPending staged) {
+            return new GroupTable(
+                    groups,
+                    writers,
+                    pending.apply(staged),
+                    Math.max(highestGrant, staged.value().map(Pending::grant).orElse(0L)),
+                    bytes);
         }
         Group before = groups.getOrDefault(record.groupId(), Group.NONE);
         Group after;
@@ -75,6 +89,7 @@ public final class GroupTable {
                         ? groups.minus(record.groupId())
                         : groups.plus(record.groupId(), after),
                 writers,
+                pending,
                 highest,
                 bytes + growth);
     }
@@ -92,7 +107,11 @@ public final class GroupTable {
 
     /** Returns an estimate of the heap that the table occupies. */
     public long bytes() {
-        return bytes + writers.bytes();
+        return bytes + writers.bytes() + pending.bytes();
+    }
+
+    public PendingTable pending() {
+        return pending;
     }
 
     public WriterTable writers() {
@@ -138,11 +157,12 @@ public final class GroupTable {
     public boolean equals(Object other) {
         return other instanceof GroupTable that
                 && groups.equals(that.groups)
-                && writers.equals(that.writers);
+                && writers.equals(that.writers)
+                && pending.equals(that.pending);
     }
 
     @Override
     public int hashCode() {
-        return Objects.hash(groups, writers);
+        return Objects.hash(groups, writers, pending);
     }
 }

@@ -146,7 +146,9 @@ final class Leases {
     private static void end(Draft draft, String groupId) {
         draft.forgetRenewal(groupId);
         GroupEntry group = draft.table().group(groupId).orElseThrow();
-        if (draft.table().claims(groupId).isEmpty() && group.knownTopics().isEmpty()) {
+        if (draft.table().claims(groupId).isEmpty()
+                && group.knownTopics().isEmpty()
+                && draft.table().pending().of(groupId).isEmpty()) {
             draft.delete(groupId);
         } else {
             draft.put(groupId, group.releasedAt(draft.now().wallMs()));
@@ -156,15 +158,21 @@ final class Leases {
     /** Returns why a client that names this lease, or 0 for none, may not change the group. */
     static Optional<LogFailure> refusalOfChange(Draft draft, String groupId, long number) {
         if (number == 0) {
-            return refusal(draft, groupId, LogError.GROUP_NOT_EMPTY);
+            return refusalOfLease(draft, groupId, LogError.GROUP_NOT_EMPTY);
         }
         return isPresent(of(draft, groupId), number)
                 ? Optional.empty()
                 : Optional.of(lost(groupId));
     }
 
-    /** Returns a failure with this error if the group is leased. */
+    /** Returns a failure with this error if the group is leased, or has pending positions (K8). */
     static Optional<LogFailure> refusal(Draft draft, String groupId, LogError error) {
+        return refusalOfLease(draft, groupId, error)
+                .or(() -> PendingPositions.refusal(draft, groupId, error));
+    }
+
+    private static Optional<LogFailure> refusalOfLease(
+            Draft draft, String groupId, LogError error) {
         return of(draft, groupId)
                 .map(
                         lease ->

@@ -35,6 +35,15 @@ public sealed interface Reply {
     /** An earlier attempt of the same call has opened this writer. */
     record OpenedBefore(long writerId) implements Reply {}
 
+    /** A staged writer is open, and another had its name. */
+    record Succeeded() implements Reply {}
+
+    /** State of a staged writer after the event. */
+    record Staged(Stage stage) implements Reply {}
+
+    /** Whether pending positions can never take effect. */
+    record Aborted(boolean isAborted) implements Reply {}
+
     /** A writer is closed. Its transactions from {@code committedCount} on are aborted. */
     record Closed(int committedCount) implements Reply {}
 

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
-import io.taffrail.broker.group.Balance.Item;
-import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.group.Assignor;
+import io.taffrail.model.group.Balance;
+import io.taffrail.model.group.Balance.Item;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,8 +57,8 @@ final class Sharing {
     }
 
     /** Returns the partitions that can be assigned, with the members that will keep them. */
-    private List<Item> items(Map<String, SortedSet<String>> readers) {
-        List<Item> items = new ArrayList<>();
+    private List<Item<PartitionId>> items(Map<String, SortedSet<String>> readers) {
+        List<Item<PartitionId>> items = new ArrayList<>();
         for (var claim : draft.table().claims(groupId).entrySet()) {
             Optional<TopicImage> topic = draft.metadata().topic(claim.getKey().topicId());
             Optional<Member> owner = owner(claim.getValue());
@@ -65,9 +66,10 @@ final class Sharing {
             if (draft.exists(claim.getKey()) && claim.getValue().hasPosition() && !reserved) {
                 String name = topic.orElseThrow().topic().name();
                 items.add(
-                        new Item(
+                        new Item<>(
                                 claim.getKey(),
                                 name,
+                                claim.getKey().partition(),
                                 owner.filter(member -> !isRevoked(member, claim.getKey()))
                                         .map(Member::id)
                                         .filter(id -> readers.get(id).contains(name))));

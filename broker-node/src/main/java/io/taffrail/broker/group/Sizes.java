@@ -59,7 +59,25 @@ final class Sizes {
                 + ofText(terms.name())
                 + ofText(terms.memberId())
                 + ofText(terms.principal().orElse(""))
-                + (long) writer.unmarked().size() * SHARE;
+                + (long) writer.unmarked().size() * SHARE
+                + writer.stage().map(Sizes::ofStage).orElse(0L);
+    }
+
+    static long ofStage(Stage stage) {
+        return stage.participants().stream()
+                .mapToLong(
+                        each ->
+                                SHARE
+                                        + (each instanceof Stage.InGroup in
+                                                ? ofText(in.groupId())
+                                                : 0))
+                .sum();
+    }
+
+    /** Includes the room for the positions once they take effect (K9). */
+    static long ofPending(String groupId, List<Progress> positions) {
+        return ofGroup(groupId, List.of())
+                + positions.stream().mapToLong(each -> ofClaim(each.metadata())).sum();
     }
 
     static long ofGroup(String groupId, List<String> knownTopics) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
+import io.taffrail.model.group.Assignor;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -38,13 +39,5 @@ public record Terms(
     /** Returns whether the terms come from {@link #unknown}. Those of a client have timeouts. */
     boolean isUnknown() {
         return releaseTimeoutMs == 0;
-    }
-
-    /** Strategy for assigning partitions to members. */
-    public enum Assignor {
-        /** Balances the number of partitions. */
-        UNIFORM,
-        /** Gives partitions with the same number to the same member. */
-        RANGE
     }
 }

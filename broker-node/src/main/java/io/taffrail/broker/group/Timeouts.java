@@ -95,6 +95,7 @@ final class Timeouts {
         }
         if (!group.get().isSupported()
                 || group.get().lease().isPresent()
+                || !draft.table().pending().of(groupId).isEmpty()
                 || !draft.roster(groupId).members().isEmpty()) {
             return;
         }

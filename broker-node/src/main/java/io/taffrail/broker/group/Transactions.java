@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** Decisions about the transactions of writers (T1, T4, T5, T7, T8). */
 final class Transactions {
@@ -28,6 +29,10 @@ final class Transactions {
             return Writers.unknown(draft, event.groupId(), event.writerId());
         }
         WriterEntry writer = found.get();
+        if (writer.stage().isPresent()) {
+            return new Reply.Refused(
+                    LogFailure.invalidArgument("writer", "is staged, so it needs EndTransaction"));
+        }
         if (event.number() < writer.committedCount()) {
             boolean isRepeated =
                     event.number() == writer.committedCount() - 1
@@ -95,7 +100,7 @@ final class Transactions {
         return ofPositions.or(() -> WriterRoom.ofShares(draft, event.shares().size()));
     }
 
-    private static Reply aborted(String cause, String why) {
+    static Reply aborted(String cause, String why) {
         return new Reply.Refused(
                 LogFailure.of(
                                 LogError.TRANSACTION_ABORTED,
@@ -141,6 +146,16 @@ final class Transactions {
             return Optional.of(ConfirmedShare.NONE);
         }
         WriterEntry writer = found.get();
+        if (writer.stage().isPresent()) {
+            return Optional.of(ConfirmedShare.NONE)
+                    .filter(
+                            none ->
+                                    Stages.aborts(
+                                            draft,
+                                            question.writerId(),
+                                            new Stage.InPartition(question.partition()),
+                                            question.ageMs()));
+        }
         if (writer.isOpen() && question.number() >= writer.committedCount()) {
             if (question.ageMs()
                     <= Math.min(writer.terms().timeoutMs(), draft.limits().transactionMs())) {
@@ -177,6 +192,8 @@ final class Transactions {
 
     /** Drops the shares in topics that the controllers have confirmed as deleted (G10). */
     static void dropDeleted(Draft draft, MetadataImage confirmed) {
+        Predicate<PartitionId> isDeleted =
+                partition -> confirmed.topic(partition.topicId()).isEmpty();
         draft.table()
                 .writers()
                 .all()
@@ -184,10 +201,11 @@ final class Transactions {
                         (id, writer) ->
                                 draft.put(
                                         id,
-                                        writer.without(
-                                                share ->
-                                                        confirmed
-                                                                .topic(share.partition().topicId())
-                                                                .isEmpty())));
+                                        writer.without(share -> isDeleted.test(share.partition()))
+                                                .withoutOwed(
+                                                        each ->
+                                                                each instanceof Stage.InPartition in
+                                                                        && isDeleted.test(
+                                                                                in.partition()))));
     }
 }

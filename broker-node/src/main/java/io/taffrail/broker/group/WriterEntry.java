@@ -15,6 +15,7 @@ import java.util.stream.Stream;
  * @param usedTimeMs time at which it was opened, last committed, or was closed, plus later {@link
  *     Downtime}
  * @param unmarked committed shares whose markers are not confirmed yet (T7)
+ * @param stage present for a staged writer
  */
 public record WriterEntry(
         WriterTerms terms,
@@ -23,11 +24,19 @@ public record WriterEntry(
         Optional<String> closedCause,
         long usedTimeMs,
         List<Share> unmarked,
+        Optional<Stage> stage,
         UnknownFields unknown) {
 
     static WriterEntry opened(WriterTerms terms, long nowMs) {
         return new WriterEntry(
-                terms, 0, "", Optional.empty(), nowMs, List.of(), UnknownFields.NONE);
+                terms,
+                0,
+                "",
+                Optional.empty(),
+                nowMs,
+                List.of(),
+                Optional.empty(),
+                UnknownFields.NONE);
     }
 
     public boolean isOpen() {
@@ -36,19 +45,63 @@ public record WriterEntry(
 
     /** Returns whether no client or partition needs more than "unknown" as an answer (T9). */
     boolean mayBeForgotten() {
-        return !isOpen() && unmarked.isEmpty();
+        return !isOpen() && isSettled();
+    }
+
+    /** Returns whether no partition or group waits for a marker. */
+    public boolean isSettled() {
+        return unmarked.isEmpty() && stage.filter(Stage::isEnding).isEmpty();
+    }
+
+    WriterEntry at(Stage next, long nowMs) {
+        boolean commits = next.isEnding() && next.committed();
+        return new WriterEntry(
+                terms,
+                committedCount + (commits ? 1 : 0),
+                digest,
+                closedCause,
+                nowMs,
+                unmarked,
+                Optional.of(next),
+                unknown);
+    }
+
+    WriterEntry withoutOwed(Predicate<Stage.Participant> marked) {
+        return new WriterEntry(
+                terms,
+                committedCount,
+                digest,
+                closedCause,
+                usedTimeMs,
+                unmarked,
+                stage.map(present -> present.without(marked)),
+                unknown);
     }
 
     WriterEntry closed(String cause, long nowMs) {
         return isOpen()
                 ? new WriterEntry(
-                        terms, committedCount, digest, Optional.of(cause), nowMs, unmarked, unknown)
+                        terms,
+                        committedCount,
+                        digest,
+                        Optional.of(cause),
+                        nowMs,
+                        unmarked,
+                        stage.map(Stage::closed),
+                        unknown)
                 : this;
     }
 
     WriterEntry withCause(String cause) {
         return new WriterEntry(
-                terms, committedCount, digest, Optional.of(cause), usedTimeMs, unmarked, unknown);
+                terms,
+                committedCount,
+                digest,
+                Optional.of(cause),
+                usedTimeMs,
+                unmarked,
+                stage,
+                unknown);
     }
 
     long unusedMs(Moment now) {
@@ -57,7 +110,7 @@ public record WriterEntry(
 
     WriterEntry usedAt(long timeMs) {
         return new WriterEntry(
-                terms, committedCount, digest, closedCause, timeMs, unmarked, unknown);
+                terms, committedCount, digest, closedCause, timeMs, unmarked, stage, unknown);
     }
 
     WriterEntry withoutName() {
@@ -68,18 +121,19 @@ public record WriterEntry(
                 closedCause,
                 usedTimeMs,
                 unmarked,
+                stage,
                 unknown);
     }
 
     WriterEntry committed(String requestDigest, List<Share> shares, long nowMs) {
         List<Share> all = Stream.concat(unmarked.stream(), shares.stream()).toList();
         return new WriterEntry(
-                terms, committedCount + 1, requestDigest, closedCause, nowMs, all, unknown);
+                terms, committedCount + 1, requestDigest, closedCause, nowMs, all, stage, unknown);
     }
 
     WriterEntry without(Predicate<Share> marked) {
         List<Share> left = unmarked.stream().filter(marked.negate()).toList();
         return new WriterEntry(
-                terms, committedCount, digest, closedCause, usedTimeMs, left, unknown);
+                terms, committedCount, digest, closedCause, usedTimeMs, left, stage, unknown);
     }
 }

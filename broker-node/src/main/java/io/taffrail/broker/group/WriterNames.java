@@ -20,7 +20,7 @@ final class WriterNames {
     }
 
     /** Returns the answer to a call that must open no writer, or empty if it may take its name. */
-    static Optional<Reply> objection(Draft draft, WriterTerms terms, boolean mayAlter) {
+    static Optional<Reply> objection(Draft draft, WriterTerms terms, Event.OpenWriter event) {
         if (terms.name().isEmpty()) {
             return Optional.empty();
         }
@@ -28,7 +28,9 @@ final class WriterNames {
         Optional<Long> holderId = writers.named(terms.groupId(), terms.name());
         if (holderId.isEmpty()) {
             // Below the level, a coordinator of an older build forgets names after an hour.
+            // Kafka's clients expect a new writer in the place of a forgotten one.
             return haveOwners(draft)
+                            && !event.isStaged()
                             && terms.replaces() != 0
                             && writers.find(terms.replaces()).filter(WriterEntry::isOpen).isEmpty()
                     ? fenced(
@@ -46,7 +48,8 @@ final class WriterNames {
                     draft, terms, "another instance has taken the writer's name: stop this one");
         }
         return isReserved(holder, draft.now())
-                        && !mayAlter
+                        && !event.mayAlter()
+                        && !(event.isStaged() && holder.stage().isPresent())
                         && Principals.differ(terms.principal(), holder.terms().principal())
                 ? Optional.of(denied(terms))
                 : Optional.empty();

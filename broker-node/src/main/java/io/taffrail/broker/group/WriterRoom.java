@@ -46,7 +46,7 @@ final class WriterRoom {
         String groupId = opened.terms().groupId();
         long bytes = Sizes.ofWriter(opened);
         boolean groupIsFull = writers.ofGroup(groupId).size() >= Writers.MAX_IN_GROUP;
-        Optional<LogFailure> refusal = refusal(draft, bytes, hasFew(draft, opened.terms()));
+        Optional<LogFailure> refusal = refusal(draft, bytes, hasFew(draft, opened));
         if (groupIsFull
                 && !exchange(
                         draft,
@@ -78,6 +78,11 @@ final class WriterRoom {
                 : refusal(draft, (long) count * Sizes.SHARE, true);
     }
 
+    /** Checks more partitions or groups in the transaction of a staged writer. */
+    static Optional<LogFailure> ofParticipants(Draft draft, long bytes) {
+        return bytes == 0 ? Optional.empty() : refusal(draft, bytes, true);
+    }
+
     private static Optional<LogFailure> refusal(Draft draft, long bytes, boolean usesReserve) {
         GroupLimits limits = draft.limits();
         long ofWriters =
@@ -102,8 +107,8 @@ final class WriterRoom {
                 : Optional.empty();
     }
 
-    private static boolean hasFew(Draft draft, WriterTerms terms) {
-        return (long) draft.table().writers().countOfOwner(terms) * Sizes.WRITER
+    private static boolean hasFew(Draft draft, WriterEntry writer) {
+        return (long) draft.table().writers().countOfOwner(writer) * Sizes.WRITER
                 < draft.limits().writerBytes() / FEW_DIVISOR;
     }
 
@@ -114,7 +119,7 @@ final class WriterRoom {
         List<Map.Entry<Long, WriterEntry>> spare = new ArrayList<>();
         for (long id : candidates) {
             WriterEntry writer = writers.find(id).orElseThrow();
-            if (writer.unmarked().isEmpty()
+            if (writer.isSettled()
                     && (isSpare(draft, writer) || replaces(opened, id, writer.terms()))) {
                 spare.add(Map.entry(id, writer));
             }
@@ -139,10 +144,20 @@ final class WriterRoom {
     /** Protects names longer, because a process whose name is forgotten is fenced (T2). */
     private static boolean isSpare(Draft draft, WriterEntry writer) {
         long unusedMs = writer.unusedMs(draft.now());
-        return (!writer.isOpen() || unusedMs > SPARE_AFTER_MS)
+        return (!writer.isOpen() || unusedMs > spareAfterMs(writer))
                 && (writer.terms().name().isEmpty()
                         || unusedMs > Writers.IDLE_AFTER_MS
-                        || !hasFew(draft, writer.terms()));
+                        || !hasFew(draft, writer));
+    }
+
+    /** Flink uses a name for one transaction, and leaves its writer open (K10). */
+    private static long spareAfterMs(WriterEntry writer) {
+        if (writer.stage().filter(Stage::isOpen).isPresent()) {
+            return Math.max(SPARE_AFTER_MS, writer.terms().timeoutMs());
+        }
+        return writer.stage().filter(stage -> stage.number() == 1).isPresent()
+                ? OUTCOME_MS
+                : SPARE_AFTER_MS;
     }
 
     /**
@@ -160,7 +175,7 @@ final class WriterRoom {
             WriterEntry writer = each.getValue();
             boolean roomIsNeeded = writersCrowd(draft) || (groupsCrowd(draft) && !writer.isOpen());
             if (roomIsNeeded
-                    && writer.unmarked().isEmpty()
+                    && writer.isSettled()
                     && writer.unusedMs(draft.now()) >= OUTCOME_MS
                     && isSpare(draft, writer)) {
                 draft.forgetWriter(each.getKey());

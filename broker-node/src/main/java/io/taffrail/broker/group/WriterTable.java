@@ -75,7 +75,7 @@ public final class WriterTable {
         if (terms.instanceId() != 0) {
             keys.add(new OfInstance(terms.groupId(), terms.instanceId()));
         }
-        terms.principal().map(OfPrincipal::new).ifPresent(keys::add);
+        ownerOf(writer).ifPresent(keys::add);
         return keys;
     }
 
@@ -135,7 +135,7 @@ public final class WriterTable {
                             WriterEntry writer = byId.get(id);
                             return !writer.isOpen()
                                     && writer.terms().name().isEmpty()
-                                    && !writer.unmarked().isEmpty();
+                                    && !writer.isSettled();
                         })
                 .toList();
     }
@@ -145,11 +145,16 @@ public final class WriterTable {
     }
 
     /** Returns the number of writers of the same principal or, without one, of the same group. */
-    int countOfOwner(WriterTerms terms) {
-        return ids(terms.principal()
-                        .<Index>map(OfPrincipal::new)
-                        .orElse(new OfGroup(terms.groupId())))
-                .size();
+    int countOfOwner(WriterEntry writer) {
+        return ids(ownerOf(writer).orElse(new OfGroup(writer.terms().groupId()))).size();
+    }
+
+    /** Each staged writer has its own group, so those without a principal count together (K10). */
+    private static Optional<Index> ownerOf(WriterEntry writer) {
+        return writer.terms()
+                .principal()
+                .or(() -> writer.stage().map(any -> ""))
+                .map(OfPrincipal::new);
     }
 
     /** Returns the number of shares that wait for their markers. */

@@ -23,11 +23,20 @@ final class Writers {
         if (draft.table().writers().find(event.writerId()).isPresent()) {
             return new Reply.Done(); // the message was repeated
         }
-        Optional<Reply> objection = WriterNames.objection(draft, terms, event.mayAlter());
+        if (event.isStaged() && terms.timeoutMs() > draft.limits().transactionMs()) {
+            return new Reply.Refused(
+                    LogFailure.invalidArgument(
+                            "timeout_ms",
+                            "must be at most %d, or raise transactions.max.timeout.ms on all brokers"
+                                    .formatted(draft.limits().transactionMs())));
+        }
+        Optional<Reply> objection = WriterNames.objection(draft, terms, event);
+        boolean isHeld = draft.table().writers().named(terms.groupId(), terms.name()).isPresent();
         if (objection.isPresent()) {
             return objection.get();
         }
-        WriterEntry opened = WriterEntry.opened(terms, draft.now().wallMs());
+        WriterEntry plain = WriterEntry.opened(terms, draft.now().wallMs());
+        WriterEntry opened = event.isStaged() ? plain.at(Stage.NEW, plain.usedTimeMs()) : plain;
         Optional<LogFailure> refusal =
                 Coordinator.unusable(draft, terms.groupId())
                         .or(() -> WriterRoom.make(draft, opened));
@@ -49,7 +58,7 @@ final class Writers {
                                                 .closed("REPLACED", draft.now().wallMs())
                                                 .withoutName()));
         draft.put(event.writerId(), opened);
-        return new Reply.Done();
+        return event.isStaged() && isHeld ? new Reply.Succeeded() : new Reply.Done();
     }
 
     static Reply close(Draft draft, Event.CloseWriter event) {
@@ -85,6 +94,10 @@ final class Writers {
      */
     static void deleteOfGroup(Draft draft, String groupId) {
         for (long id : draft.table().writers().ofGroup(groupId)) {
+            if (entry(draft, id).stage().isPresent()) {
+                continue; // in Kafka, a transactional id has nothing to do with the group of that
+                // name
+            }
             if (entry(draft, id).mayBeForgotten()) {
                 draft.forgetWriter(id);
             } else {
@@ -114,6 +127,9 @@ final class Writers {
             if (writer.isOpen() && unusedMs > IDLE_AFTER_MS) {
                 close(draft, each.getKey(), "IDLE");
                 idle++;
+            } else if (writer.stage().filter(Stage::isOpen).isPresent()
+                    && unusedMs > writer.terms().timeoutMs()) {
+                close(draft, each.getKey(), "TIMEOUT"); // it may have no share that inquires
             } else if (writer.mayBeForgotten()
                     && writer.terms().name().isEmpty()
                     && unusedMs > FORGET_AFTER_MS) {

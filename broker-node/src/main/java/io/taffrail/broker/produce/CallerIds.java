@@ -7,6 +7,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.WriterIds;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -42,7 +43,11 @@ final class CallerIds {
     CompletableFuture<Optional<LogFailure>> refusal(ProduceRequest request) {
         Optional<LogFailure> ofWriter = refusalOfWriter(request.getOpen().getProducerId());
         for (int i = 0; i < request.getBatchesCount() && ofWriter.isEmpty(); i++) {
-            ofWriter = refusalOfWriter(request.getBatches(i).getProducerId());
+            RecordBatch batch = request.getBatches(i);
+            ofWriter = refusalOfWriter(batch.getProducerId());
+            if (ofWriter.isEmpty() && batch.getProducerEpoch() == Markers.STAGED) {
+                ofWriter = refusalOfRestored(batch.getProducerId());
+            }
         }
         if (ofWriter.isPresent()) {
             return CompletableFuture.completedFuture(ofWriter);
@@ -82,6 +87,18 @@ final class CallerIds {
                                     case TOO_MANY_WAITERS ->
                                             Optional.of(ProducerIds.tooManyWaiters());
                                 });
+    }
+
+    /** Keeps later records out of a restored share that waits for its commit (K12). */
+    private Optional<LogFailure> refusalOfRestored(long id) {
+        return WriterIds.isWriter(id)
+                        && WriterIds.numberOf(id)
+                                < cluster.image().tiers().backups().firstProducerId()
+                ? Optional.of(
+                        LogFailure.of(
+                                LogError.PRODUCER_FENCED,
+                                "the writer was opened before the cluster was restored: open a new one"))
+                : Optional.empty();
     }
 
     /** Returns 0 for an id that is bound to the client, otherwise the id. */

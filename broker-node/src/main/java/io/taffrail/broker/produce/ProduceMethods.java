@@ -30,7 +30,10 @@ public final class ProduceMethods {
                 new AllocatedIds(services.controller(), services.timer(), services.clock());
         this.append = new AppendHandler(services, writes);
         ProducerIds ids =
-                new ProducerIds(services.controller(), services.limits().producerIdTimeout());
+                new ProducerIds(
+                        services.controller(),
+                        services.limits().producerIdTimeout(),
+                        () -> services.cluster().image().tiers().backups().firstProducerId());
         this.initProducer = new InitProducerHandler(ids, services);
         this.transactions = new TransactionWrites(services, writes, ids, this::callerIds);
     }

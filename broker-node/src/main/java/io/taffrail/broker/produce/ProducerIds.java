@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 
 /**
  * Source of producer ids that never returns the same id twice (P23). The active controller gives
@@ -29,12 +30,17 @@ final class ProducerIds {
 
     private final ActiveController controller;
     private final Duration timeout;
+    private final LongSupplier lowestId;
     private final Queue<CompletableFuture<Long>> waiters = new ArrayDeque<>();
     private long nextId;
     private long endId; // exclusive
     private boolean asking;
 
-    ProducerIds(ActiveController controller, Duration timeout) {
+    /**
+     * @param lowestId returns the id below which a restored cluster has used all (B12)
+     */
+    ProducerIds(ActiveController controller, Duration timeout, LongSupplier lowestId) {
+        this.lowestId = lowestId;
         this.controller = controller;
         this.timeout = timeout;
     }
@@ -52,6 +58,9 @@ final class ProducerIds {
         CompletableFuture<Long> waiter = new CompletableFuture<>();
         boolean ask;
         synchronized (this) {
+            if (nextId < lowestId.getAsLong()) {
+                nextId = endId;
+            }
             if (nextId < endId) {
                 waiter.complete(nextId++);
                 return waiter;

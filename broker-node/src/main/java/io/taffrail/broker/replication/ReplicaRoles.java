@@ -4,6 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.partition.ClusterMembers;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.leader.DoubtfulShares;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
@@ -118,6 +119,7 @@ final class ReplicaRoles {
                             log,
                             entry,
                             topic.partitions().size(),
+                            DoubtfulShares.of(entry, image.tiers().backups()),
                             new Members(),
                             replica::tier,
                             busy::add);

@@ -41,6 +41,8 @@ import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.StagePositionsRequest;
+import io.taffrail.api.v1.StagedPartition;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
@@ -197,7 +199,36 @@ final class MethodTable {
     }
 
     private void transactions() {
-        query(TransactionServiceGrpc.getOpenWriterMethod(), q -> group(READ, q.getGroupId()));
+        query(
+                TransactionServiceGrpc.getOpenWriterMethod(),
+                q -> group(q.getStaged() ? WRITE : READ, q.getGroupId()));
+        query(
+                TransactionServiceGrpc.getAddToTransactionMethod(),
+                q ->
+                        both(
+                                group(WRITE, q.getWriter().getGroupId()),
+                                both(
+                                        each(
+                                                WRITE,
+                                                q.getPartitionsList().stream()
+                                                        .map(StagedPartition::getTopic)),
+                                        q.getGroupIdsList().stream()
+                                                .distinct()
+                                                .map(id -> Permission.onGroup(READ, id))
+                                                .toList())));
+        add(
+                TransactionServiceGrpc.getStagePositionsMethod(),
+                (q, image) ->
+                        both(
+                                group(WRITE, q.getWriter().getGroupId()),
+                                both(
+                                        group(READ, q.getCommit().getGroupId()),
+                                        positions(q.getCommit().getPositionsList(), image))),
+                Optional.of(q -> fromOutside(((StagePositionsRequest) q).getCommit())),
+                Optional.empty());
+        query(
+                TransactionServiceGrpc.getEndTransactionMethod(),
+                q -> group(WRITE, q.getWriter().getGroupId()));
         add(
                 TransactionServiceGrpc.getTransactMethod(),
                 MethodTable::transact,

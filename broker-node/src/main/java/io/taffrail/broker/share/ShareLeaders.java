@@ -162,6 +162,22 @@ public final class ShareLeaders {
     }
 
     private static CompletableFuture<ShareResult> run(ShareTask task, LeaderShares shares) {
+        if (task.getReport()) {
+            return CompletableFuture.completedFuture(
+                    ShareResult.newBuilder()
+                            .setReported(
+                                    ShareTranslator.toProto(shares.report(task.getProducerId())))
+                            .build());
+        }
+        if (task.hasEnd()) {
+            return shares.end(
+                            task.getProducerId(),
+                            ShareTranslator.toModel(task.getEnd()),
+                            task.getEnd().getCommit(),
+                            COMMIT)
+                    .thenApply(none -> ShareResult.getDefaultInstance())
+                    .exceptionally(ShareLeaders::failed);
+        }
         TransactionId id = new TransactionId(task.getProducerId(), task.getShare().getNumber());
         return (task.getMark() ? mark(shares, id, task) : check(shares, id, task))
                 .exceptionally(ShareLeaders::failed);

@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.share;
 
+import io.taffrail.api.internal.v1.ShareEnd;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Share;
 import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.ReportedShare;
 import io.taffrail.model.TopicId;
+import java.util.OptionalLong;
 
 /** Conversions between shares and their messages. */
 public final class ShareTranslator {
@@ -28,5 +31,22 @@ public final class ShareTranslator {
                 .setLastOffset(share.records().lastOffset())
                 .setLeaderEpoch(share.records().leaderEpoch())
                 .build();
+    }
+
+    public static ReportedShare toModel(ShareEnd end) {
+        return new ReportedShare(
+                end.getLeaderEpoch(),
+                end.hasFirst() ? OptionalLong.of(end.getFirst()) : OptionalLong.empty());
+    }
+
+    public static ShareEnd toProto(ReportedShare share) {
+        ShareEnd.Builder end = ShareEnd.newBuilder().setLeaderEpoch(share.leaderEpoch());
+        share.first().ifPresent(end::setFirst);
+        return end.build();
+    }
+
+    /** Returns the share that only names a partition. */
+    public static io.taffrail.api.internal.v1.Share toProto(PartitionId partition) {
+        return toProto(new Share(0, partition, ConfirmedShare.NONE));
     }
 }

@@ -13,6 +13,7 @@ import io.taffrail.api.v1.ForcedAbort;
 import io.taffrail.api.v1.ListTransactionsRequest;
 import io.taffrail.api.v1.ListTransactionsResponse;
 import io.taffrail.api.v1.OpenTransaction;
+import io.taffrail.api.v1.StagedPartition;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.broker.coordinator.GroupRules;
@@ -149,7 +150,29 @@ final class OperatorCalls {
             return describeAll(request);
         }
         GroupRules.checkGroupId(request.getGroupId(), "group_id");
-        return describeAt(GroupTopic.partitionOf(request.getGroupId()), request);
+        Rights rights = CallRights.current().rights().get();
+        return describeAt(GroupTopic.partitionOf(request.getGroupId()), request)
+                .thenApply(all -> withoutHiddenTopics(all, rights));
+    }
+
+    private static DescribeWritersResponse withoutHiddenTopics(
+            DescribeWritersResponse all, Rights rights) {
+        DescribeWritersResponse.Builder shown = all.toBuilder();
+        for (WriterDescription.Builder writer : shown.getWritersBuilderList()) {
+            if (writer.hasStaged()) {
+                List<StagedPartition> visible =
+                        writer.getStaged().getPartitionsList().stream()
+                                .filter(
+                                        each ->
+                                                rights.allows(
+                                                        Permission.onTopic(
+                                                                Operation.DESCRIBE,
+                                                                each.getTopic())))
+                                .toList();
+                writer.getStagedBuilder().clearPartitions().addAllPartitions(visible);
+            }
+        }
+        return shown.build();
     }
 
     /** Asks one coordinator after the other, to limit the memory of their answers. */
@@ -181,9 +204,7 @@ final class OperatorCalls {
         Stream<WriterDescription> shown =
                 more.getWritersList().stream()
                         .filter(each -> isShown(each.getWriter().getGroupId(), "", rights));
-        return WriterLists.of(
-                Stream.concat(before.getWritersList().stream(), shown),
-                before.getTruncated() || more.getTruncated());
+        return WriterLists.of(Stream.concat(before.getWritersList().stream(), shown), before, more);
     }
 
     private CompletableFuture<DescribeWritersResponse> describeAt(

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.transaction;
 
+import io.taffrail.api.v1.AddToTransactionRequest;
 import io.taffrail.api.v1.ForcedAbort;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.StagePositionsRequest;
+import io.taffrail.api.v1.StagedPartition;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionShare;
@@ -12,6 +15,7 @@ import io.taffrail.broker.produce.TransactionWrites;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TransactionLimits;
 import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -77,6 +81,28 @@ final class TransactionRules {
                     path,
                     "names the partition of an earlier share");
         }
+    }
+
+    static void check(AddToTransactionRequest request) throws RefusedException {
+        check(request.getWriter());
+        requireAtMost(TransactionLimits.MAX_PARTITIONS, request.getPartitionsCount(), "partitions");
+        requireAtMost(TransactionLimits.MAX_GROUPS, request.getGroupIdsCount(), "groups");
+        for (StagedPartition each : request.getPartitionsList()) {
+            checkPartition("partitions", each.getTopic(), each.getPartition());
+        }
+        for (String groupId : request.getGroupIdsList()) {
+            GroupRules.checkGroupId(groupId, "group_ids");
+        }
+    }
+
+    static void check(StagePositionsRequest request, MetadataImage image) throws RefusedException {
+        check(request.getWriter());
+        require(request.getCommit().getAllowRewind(), "commit.allow_rewind", "must be set");
+        requireAtMost(
+                TransactionLimits.MAX_POSITIONS,
+                request.getCommit().getPositionsCount(),
+                "positions of a group");
+        GroupRules.check(request.getCommit(), image);
     }
 
     static void check(ForcedAbort force) throws RefusedException {

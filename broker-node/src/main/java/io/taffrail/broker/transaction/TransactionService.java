@@ -47,6 +47,7 @@ public final class TransactionService {
     private final ShareLeaders leaders;
     private final ShareListing listing;
     private final Inquiries inquiries;
+    private final StagedCalls staged;
     private final ClosedWriters closedWriters = new ClosedWriters();
 
     /**
@@ -71,6 +72,7 @@ public final class TransactionService {
 
     public TransactionService(Environment environment) {
         this.environment = environment;
+        staged = new StagedCalls(environment.writes, environment.coordinators, environment.cluster);
         leaders =
                 new ShareLeaders(
                         environment.cluster, environment.partitions, environment.forwarding);
@@ -106,6 +108,15 @@ public final class TransactionService {
                         List.of(
                                 method(TransactionServiceGrpc.getOpenWriterMethod(), this::open),
                                 transactMethod(transact),
+                                method(
+                                        TransactionServiceGrpc.getAddToTransactionMethod(),
+                                        staged::add),
+                                method(
+                                        TransactionServiceGrpc.getStagePositionsMethod(),
+                                        staged::stage),
+                                method(
+                                        TransactionServiceGrpc.getEndTransactionMethod(),
+                                        staged::end),
                                 method(TransactionServiceGrpc.getCloseWriterMethod(), this::close),
                                 method(
                                         TransactionServiceGrpc.getListTransactionsMethod(),
@@ -162,6 +173,9 @@ public final class TransactionService {
     private CompletableFuture<OpenWriterResponse> open(OpenWriterRequest request)
             throws RefusedException {
         GroupRules.check(request);
+        if (request.getStaged()) {
+            staged.requireLevel();
+        }
         if (request.getReplaces() != 0) {
             TransactionRules.checkId(request.getReplaces(), "replaces");
             environment.writes.requireOwn(request.getReplaces());
@@ -188,11 +202,18 @@ public final class TransactionService {
                         caller.principal())
                 .thenApply(
                         opened ->
-                                writer.setProducerId(
-                                        opened.getOpenedBefore() == 0
-                                                ? id
-                                                : opened.getOpenedBefore()))
-                .thenApply(opened -> OpenWriterResponse.newBuilder().setWriter(opened).build());
+                                OpenWriterResponse.newBuilder()
+                                        .setWriter(
+                                                writer.setProducerId(
+                                                        opened.getOpenedBefore() == 0
+                                                                ? id
+                                                                : opened.getOpenedBefore()))
+                                        .setStaged(request.getStaged())
+                                        .setNameWasHeld(
+                                                request.getStaged()
+                                                        && (opened.getNameWasHeld()
+                                                                || opened.getOpenedBefore() != 0))
+                                        .build());
     }
 
     private static void auditDenial(Throwable thrown, CallRights caller) {

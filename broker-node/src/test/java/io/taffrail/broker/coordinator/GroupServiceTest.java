@@ -839,7 +839,14 @@ class GroupServiceTest {
         WriterTerms terms = new WriterTerms(GROUP, "only", 0, "", 1, Optional.of("cert:a"), 77);
         WriterEntry former =
                 new WriterEntry(
-                        terms, 1, "", Optional.empty(), 0, List.of(share), UnknownFields.NONE);
+                        terms,
+                        1,
+                        "",
+                        Optional.empty(),
+                        0,
+                        List.of(share),
+                        Optional.empty(),
+                        UnknownFields.NONE);
         long formerId = WriterIds.of(0, 0, 1);
         restartWith(new GroupRecord.OfWriter(formerId, Optional.of(former)));
         assertThat(

@@ -3,9 +3,10 @@ package io.taffrail.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.group.Balance.Item;
-import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.group.Assignor;
+import io.taffrail.model.group.Balance;
+import io.taffrail.model.group.Balance.Item;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -39,13 +40,14 @@ class BalanceTest {
     }
 
     private Map<PartitionId, String> share(Map<PartitionId, String> holders, Assignor assignor) {
-        List<Item> items = new ArrayList<>();
+        List<Item<PartitionId>> items = new ArrayList<>();
         topics.forEach(
                 (partition, topic) ->
                         items.add(
-                                new Item(
+                                new Item<>(
                                         partition,
                                         topic,
+                                        partition.partition(),
                                         Optional.ofNullable(holders.get(partition))
                                                 .filter(readers::containsKey))));
         return Balance.of(readers, items, assignor);

@@ -3,12 +3,12 @@ package io.taffrail.broker.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.group.Terms.Assignor;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.group.Assignor;
 import io.taffrail.testsupport.TestImages;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -117,7 +117,11 @@ final class GroupDriver {
     }
 
     void featureLevel(int level) {
-        image = image.apply(new MetadataChange.FeatureLevelChanged(level));
+        change(new MetadataChange.FeatureLevelChanged(level));
+    }
+
+    void change(MetadataChange change) {
+        image = image.apply(change);
         decide(new Event.MetadataChanged(image, false));
     }
 

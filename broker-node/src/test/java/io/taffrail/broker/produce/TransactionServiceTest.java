@@ -32,6 +32,7 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.ReportedShare;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -229,6 +230,17 @@ class TransactionServiceTest {
 
     /** Leader that confirms every share, with this size. */
     private record ShareOf(long bytes) implements LeaderShares {
+        @Override
+        public ReportedShare report(long writerId) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public CompletableFuture<Void> end(
+                long writerId, ReportedShare share, boolean commits, Duration timeout) {
+            throw new UnsupportedOperationException();
+        }
+
         @Override
         public CompletableFuture<UndecidedShare> confirm(
                 TransactionId id, int recordCount, Duration timeout) {

@@ -4,6 +4,7 @@ package io.taffrail.broker.produce;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.testing.FakePartitionLeader;
@@ -15,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +40,7 @@ class WaitingCallsTest {
 
     @Test
     void onlyALimitedNumberWaitsForNewIds() {
-        ProducerIds ids = new ProducerIds(fixture.controller, Duration.ofSeconds(10));
+        ProducerIds ids = new ProducerIds(fixture.controller, Duration.ofSeconds(10), () -> 0);
         for (int i = 0; i < ProducerIds.MAX_WAITERS; i++) {
             assertThat(ids.next()).isNotDone();
         }
@@ -103,5 +105,23 @@ class WaitingCallsTest {
         calls.forEach(call -> call.cancel(true));
 
         Waiting.until(() -> fixture.observer.failures.size() == 3);
+    }
+
+    @Test
+    void aRestoreEndsTheBlockOfIdsThatTheLostClusterHasUsedToo() {
+        AtomicLong lowest = new AtomicLong(1);
+        fixture.controller.onAllocateProducerIds(
+                () ->
+                        CompletableFuture.completedFuture(
+                                AllocateProducerIdsResponse.newBuilder()
+                                        .setFirstProducerId(lowest.get())
+                                        .setCount(1_000)
+                                        .build()));
+        ProducerIds ids = new ProducerIds(fixture.controller, Duration.ofSeconds(10), lowest::get);
+        assertThat(ids.next().join()).isEqualTo(1);
+
+        lowest.set(5_000);
+
+        assertThat(ids.next().join()).isEqualTo(5_000);
     }
 }

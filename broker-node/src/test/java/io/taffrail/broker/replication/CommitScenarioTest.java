@@ -12,7 +12,10 @@ import io.taffrail.logstore.LogPin;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.ReportedShare;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Arrays;
@@ -226,6 +229,34 @@ class CommitScenarioTest {
         script.powerCut(2);
         script.start(2);
         assertThat(script.broker(2).log().logStartOffset()).as("durably").isEqualTo(2);
+    }
+
+    @Test
+    void k11AnUncleanLeaderAbortsAStagedShareWhoseMarkerItMayLack() throws IOException {
+        ReplicationScript script = new ReplicationScript(2);
+        script.elect(1, 1, 2);
+        long writer = WriterIds.of(1, 0, 1);
+        script.append(
+                1,
+                Acks.ALL,
+                ReplicationScript.records("a").producer(writer, Markers.STAGED, 0).build());
+        script.replicate(2);
+        script.elect(2, 1, 2);
+        assertThat(script.broker(2).leader().shares().open())
+                .as("after a clean election")
+                .hasSize(1);
+        ReportedShare reported = script.broker(2).leader().shares().report(writer);
+
+        script.electUncleanly(1);
+
+        assertThat(script.broker(1).leader().shares().open()).isEmpty();
+        assertThat(
+                        script.broker(1)
+                                .leader()
+                                .shares()
+                                .end(writer, reported, true, Duration.ofSeconds(1)))
+                .as("a marker for another epoch")
+                .isCompletedExceptionally();
     }
 
     @Test

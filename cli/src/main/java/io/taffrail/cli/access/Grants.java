@@ -22,6 +22,7 @@ public record Grants(
         List<String> write,
         List<String> groups,
         List<String> queues,
+        List<String> transactionalIds,
         boolean isAdministrator) {
     /**
      * Returns the least rules for these jobs.
@@ -36,6 +37,8 @@ public record Grants(
             rules.add(AccessRule.parse(principal, "read", "group:" + group));
         }
         write.forEach(topic -> rules.add(AccessRule.parse(principal, "write", "topic:" + topic)));
+        transactionalIds.forEach(
+                id -> rules.add(AccessRule.parse(principal, "write", "group:" + id)));
         for (String queue : queues) {
             TopicPartition.requireTopicName(queue);
             rules.add(AccessRule.parse(principal, "read", "topic:" + topicOfQueue.apply(queue)));

@@ -124,11 +124,18 @@ public final class UserCommand {
                 description = "Let the user work for these queues, which must exist.")
         private List<String> queues = List.of();
 
+        @Option(
+                names = "--transactional-id",
+                paramLabel = "ID[*]",
+                split = ",",
+                description = "Let the user's Kafka clients use these values of transactional.id.")
+        private List<String> transactionalIds = List.of();
+
         @Option(names = "--admin", description = "Let the user do everything.")
         private boolean isAdministrator;
 
         Grants grants() {
-            return new Grants(read, write, groups, queues, isAdministrator);
+            return new Grants(read, write, groups, queues, transactionalIds, isAdministrator);
         }
     }
 

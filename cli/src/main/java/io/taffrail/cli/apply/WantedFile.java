@@ -86,13 +86,22 @@ final class WantedFile {
 
     private static Wanted.User user(String name, Element user, Path folder) throws Mistake {
         user.check(() -> User.requireName(name));
-        Fields fields = user.fields("passwordFile", "read", "write", "groups", "work", "admin");
+        Fields fields =
+                user.fields(
+                        "passwordFile",
+                        "read",
+                        "write",
+                        "groups",
+                        "work",
+                        "transactionalIds",
+                        "admin");
         Grants grants =
                 new Grants(
                         fields.texts("read"),
                         fields.texts("write"),
                         fields.texts("groups"),
                         fields.texts("work"),
+                        fields.texts("transactionalIds"),
                         optional(fields, "admin", WantedFile::flag).orElse(false));
         user.check(() -> grants.rulesOf(name, queue -> queue));
         Optional<Path> file = optional(fields, "passwordFile", folder::resolve);

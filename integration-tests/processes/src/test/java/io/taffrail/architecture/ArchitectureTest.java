@@ -418,6 +418,7 @@ class ArchitectureTest {
                     .onlyDependOnClassesThat()
                     .resideInAnyPackage(
                             "io.taffrail.kafka.group",
+                            "io.taffrail.model.group",
                             "java.lang..",
                             "java.util",
                             "java.util.function",

@@ -217,6 +217,7 @@ enum BackupBug {
                             change(
                                     new BackupChange.Origin(
                                             origin.point(),
+                                            origin.firstProducerId(),
                                             origin.isRehearsal() && !is(REHEARSAL_WRITES),
                                             OptionalLong.of(origin.createdMs().orElse(0)),
                                             false)));

@@ -68,6 +68,7 @@ public final class SimBroker extends SimNode {
     private UnaryOperator<FileSystem> diskView;
     private Supplier<ReplicaRules> rules;
     private Optional<Broker> broker = Optional.empty();
+    private CoordinatorRules coordinatorRules = CoordinatorRules.PROTOCOL;
     private BackupPlan backupPlan = new BackupPlan();
     private Function<StoreSettings, ObjectStore> stores;
     private long uploadsHangUntilNanos;
@@ -152,6 +153,10 @@ public final class SimBroker extends SimNode {
         backupPlan = plan;
     }
 
+    void coordinateWith(CoordinatorRules other) {
+        coordinatorRules = other;
+    }
+
     private NodeConfig config() {
         try {
             return NodeConfig.load(Optional.empty(), Map.of(), List.copyOf(ownSettings.values()));
@@ -207,7 +212,7 @@ public final class SimBroker extends SimNode {
                         tiers.map(SimTiers::plan).orElseGet(TierPlan::new),
                         backupPlan,
                         bug.images(),
-                        group.map(present -> present.rules(this)).orElse(CoordinatorRules.PROTOCOL),
+                        group.map(present -> present.rules(this)).orElse(coordinatorRules),
                         stores);
         Broker made =
                 new Broker(

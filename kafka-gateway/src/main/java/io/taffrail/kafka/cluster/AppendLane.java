@@ -253,7 +253,8 @@ final class AppendLane {
                     UNSUPPORTED_FORMAT,
                     UNKNOWN_PRODUCER,
                     OUT_OF_ORDER_SEQUENCE,
-                    PRODUCER_FENCED ->
+                    PRODUCER_FENCED,
+                    TRANSACTION_TOO_LARGE ->
                     true;
             default -> false;
         };

@@ -150,7 +150,7 @@ public final class Caller {
                         });
     }
 
-    Executor thread() {
+    public Executor thread() {
         return thread;
     }
 

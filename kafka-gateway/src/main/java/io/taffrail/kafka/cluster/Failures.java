@@ -43,7 +43,14 @@ public final class Failures {
 
     public static LogFailure of(Status status) {
         return StatusTranslator.fromStatus(status)
-                .orElseGet(() -> LogFailure.of(withoutReason(status), status.getMessage()));
+                .orElseGet(
+                        () -> {
+                            LogFailure failure =
+                                    LogFailure.of(withoutReason(status), status.getMessage());
+                            return StatusTranslator.field(status)
+                                    .map(failure::inField)
+                                    .orElse(failure);
+                        });
     }
 
     private static LogError withoutReason(Status status) {

@@ -11,8 +11,10 @@ import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.api.v1.Position;
 import io.taffrail.model.LogError;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
 /** Questions about groups that need several calls. */
@@ -39,14 +41,47 @@ public final class Groups {
      */
     public static CompletableFuture<Optional<DescribeGroupResponse>> describe(
             Caller caller, String groupId) {
-        return page(caller, groupId, 1, "");
+        return page(caller, groupId, 1, "", false);
     }
 
-    /** Returns all committed positions of a group, which need not exist. */
-    public static CompletableFuture<List<GroupPosition>> positions(Caller caller, String groupId) {
+    /** Positions of a group, and the partitions in which a transaction may still move them. */
+    public record Positions(List<GroupPosition> committed, Set<Partition> pending) {
+        public static final Positions NONE = new Positions(List.of(), Set.of());
+    }
+
+    /**
+     * Returns the positions of a group, which need not exist.
+     *
+     * @param isStable whether the pending ones must be known (K8)
+     */
+    public static CompletableFuture<Positions> positions(
+            Caller caller, String groupId, boolean isStable) {
+        Set<Partition> pending = new HashSet<>();
+        return committed(caller, groupId, isStable, pending)
+                .thenApply(all -> new Positions(all, isStable ? pending : Set.of()));
+    }
+
+    private static CompletableFuture<List<GroupPosition>> committed(
+            Caller caller, String groupId, boolean isStable, Set<Partition> pending) {
         return Pages.all(
                 token ->
-                        page(caller, groupId, PAGE_SIZE, token)
+                        page(caller, groupId, PAGE_SIZE, token, isStable && token.isEmpty())
+                                .whenComplete(
+                                        (found, thrown) -> {
+                                            if (thrown == null) {
+                                                found.ifPresent(
+                                                        page ->
+                                                                page.getPendingList()
+                                                                        .forEach(
+                                                                                each ->
+                                                                                        pending.add(
+                                                                                                new Partition(
+                                                                                                        each
+                                                                                                                .getTopic(),
+                                                                                                        each
+                                                                                                                .getPartition()))));
+                                            }
+                                        })
                                 .thenApply(
                                         found ->
                                                 found.orElse(
@@ -90,7 +125,7 @@ public final class Groups {
     }
 
     private static CompletableFuture<Optional<DescribeGroupResponse>> page(
-            Caller caller, String groupId, int size, String token) {
+            Caller caller, String groupId, int size, String token, boolean confirmed) {
         return caller.callPatiently(
                         GroupServiceGrpc.getDescribeGroupMethod(),
                         DescribeGroupRequest.newBuilder()
@@ -98,6 +133,7 @@ public final class Groups {
                                 .setPageSize(size)
                                 .setPageToken(token)
                                 .setSkipLag(true)
+                                .setConfirmed(confirmed)
                                 .build())
                 .thenApply(Optional::of)
                 .exceptionallyCompose(

@@ -10,13 +10,20 @@ import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
-import io.taffrail.api.v1.LeasedMember;
+import io.taffrail.api.v1.LeaseGroupRequest;
+import io.taffrail.api.v1.StagePositionsRequest;
+import io.taffrail.api.v1.StagePositionsResponse;
+import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.api.v1.Writer;
 import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.group.Beat;
 import io.taffrail.kafka.group.ChosenProtocol;
-import io.taffrail.kafka.group.ClassicGroup;
-import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.group.ConsumerGroup;
 import io.taffrail.kafka.group.Identity;
 import io.taffrail.kafka.group.JoinAnswer;
+import io.taffrail.kafka.group.Membership;
+import io.taffrail.kafka.group.Subscription;
 import io.taffrail.kafka.group.SyncAnswer;
 import io.taffrail.kafka.group.Terms;
 import io.taffrail.kafka.group.Verdict;
@@ -24,11 +31,13 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Coordinator of the groups whose members join at this gateway: runs the members' requests on the
@@ -36,6 +45,47 @@ import java.util.function.Supplier;
  * completes the futures.
  */
 public final class Coordinator {
+    /**
+     * Positions to store.
+     *
+     * @param generation below 0 from a program that is no member
+     * @param writer present if they take effect with its transaction
+     */
+    public record Commit(
+            String groupId,
+            Identity sender,
+            int generation,
+            List<GroupPosition> positions,
+            Optional<Writer> writer) {
+        /**
+         * Returns whether the group allows it. As in Kafka, a producer need not name a member, may
+         * be another user than that member, and need not wait for a rebalance.
+         */
+        Verdict verdictIn(Membership members, long nowMs) {
+            Map<String, Set<Integer>> partitions =
+                    positions.stream()
+                            .collect(
+                                    Collectors.groupingBy(
+                                            GroupPosition::getTopic,
+                                            Collectors.mapping(
+                                                    GroupPosition::getPartition,
+                                                    Collectors.toSet())));
+            if (writer.isEmpty()) {
+                return members.mayCommit(nowMs, sender, generation, partitions);
+            }
+            if (generation < 0 && sender.memberId().isEmpty()) {
+                return Verdict.NONE;
+            }
+            Identity member =
+                    new Identity(
+                            sender.memberId(),
+                            sender.instanceId(),
+                            members.principalOf(sender.memberId()).orElse(sender.principal()));
+            Verdict verdict = members.mayCommit(nowMs, member, generation, partitions);
+            return verdict == Verdict.REBALANCE_IN_PROGRESS ? Verdict.NONE : verdict;
+        }
+    }
+
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
 
@@ -51,7 +101,7 @@ public final class Coordinator {
     public Coordinator(
             String holder,
             long maxBytes,
-            Function<GroupView, List<LeasedMember>> report,
+            Function<Membership.View, LeaseGroupRequest.Builder> report,
             ScheduledExecutorService thread) {
         this.keeper = new LeaseKeeper(new Leases(holder, report), maxBytes, thread);
         this.thread = thread;
@@ -96,8 +146,12 @@ public final class Coordinator {
         if (group.isEmpty()) {
             return completedFuture(JoinAnswer.refusal(Verdict.NOT_COORDINATOR, sender.memberId()));
         }
+        if (!group.get().consumers.isUnused()) {
+            return completedFuture(
+                    JoinAnswer.refusal(Verdict.COORDINATOR_LOAD_IN_PROGRESS, sender.memberId()));
+        }
         CompletableFuture<JoinAnswer> answer = new CompletableFuture<>();
-        group.get().members.join(nowMs(), sender, terms, newId(terms), answer::complete);
+        group.get().classic.join(nowMs(), sender, terms, newId(terms), answer::complete);
         return answer;
     }
 
@@ -134,14 +188,135 @@ public final class Coordinator {
     }
 
     /**
-     * Returns the members of a group, and notes the caller, whose token may be newer. A group that
-     * is not here has none.
+     * Returns a group, and notes the caller, whose token may be newer. A group that is not here has
+     * no members.
      */
-    private ClassicGroup membersOf(String groupId, Caller caller, Identity sender) {
-        Optional<HostedGroup> group = keeper.find(groupId);
-        group.filter(found -> found.members.has(sender))
-                .ifPresent(found -> found.admitted.put(caller.principal(), caller.on(thread)));
-        return group.map(found -> found.members).orElseGet(ClassicGroup::new);
+    private HostedGroup groupOf(String groupId, Caller caller, Identity sender) {
+        HostedGroup group = keeper.find(groupId).orElseGet(() -> new HostedGroup(groupId));
+        if (group.members().has(sender)) {
+            group.admitted.put(caller.principal(), caller.on(thread));
+        }
+        return group;
+    }
+
+    /**
+     * Runs a heartbeat of the newer protocol.
+     *
+     * @param resolve finds the topics of a subscription with the caller's rights
+     */
+    public CompletableFuture<Beat.Answer> beat(
+            Caller caller,
+            String groupId,
+            Beat beat,
+            Function<Subscription, CompletableFuture<List<Subscription.Topic>>> resolve) {
+        if (beat.epoch() == Beat.JOINS) {
+            // The topics come first, because a group without members soon returns its lease.
+            return run(() ->
+                            topicsOf(
+                                    groupOf(groupId, caller, beat.sender()).consumers,
+                                    beat,
+                                    resolve))
+                    .thenComposeAsync(
+                            topics ->
+                                    keeper.admit(caller.on(thread), groupId)
+                                            .thenCompose(
+                                                    group ->
+                                                            group.isEmpty()
+                                                                    ? completedFuture(
+                                                                            Beat.Answer.refusal(
+                                                                                    Verdict
+                                                                                            .NOT_COORDINATOR))
+                                                                    : apply(
+                                                                            caller,
+                                                                            group.get(),
+                                                                            beat,
+                                                                            topics)),
+                            thread);
+        }
+        return runIfHere(
+                caller,
+                groupId,
+                Beat.Answer::refusal,
+                () ->
+                        topicsOf(groupOf(groupId, caller, beat.sender()).consumers, beat, resolve)
+                                .thenCompose(
+                                        topics ->
+                                                runIfHere(
+                                                        caller,
+                                                        groupId,
+                                                        Beat.Answer::refusal,
+                                                        () ->
+                                                                apply(
+                                                                        caller,
+                                                                        groupOf(
+                                                                                groupId,
+                                                                                caller,
+                                                                                beat.sender()),
+                                                                        beat,
+                                                                        topics))));
+    }
+
+    /** Lets a member keep its topics while the cluster does not answer. */
+    private static CompletableFuture<List<Subscription.Topic>> topicsOf(
+            ConsumerGroup group,
+            Beat beat,
+            Function<Subscription, CompletableFuture<List<Subscription.Topic>>> resolve) {
+        if (beat.epoch() < 0 || (beat.epoch() > 0 && !group.has(beat.sender()))) {
+            return completedFuture(List.of());
+        }
+        Optional<List<Subscription.Topic>> last = group.lastTopics(beat);
+        return group.recentTopics(nowMs(), beat)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(
+                        () ->
+                                resolve.apply(group.subscriptionOf(beat))
+                                        .exceptionallyCompose(
+                                                thrown ->
+                                                        last.isPresent()
+                                                                        && Failures.passes(
+                                                                                Failures.of(thrown))
+                                                                ? completedFuture(last.get())
+                                                                : CompletableFuture.failedFuture(
+                                                                        thrown)));
+    }
+
+    /** Withholds news until no later holder can continue without them (N2). */
+    private CompletableFuture<Beat.Answer> apply(
+            Caller caller, HostedGroup group, Beat beat, List<Subscription.Topic> topics) {
+        if (!group.classic.isUnused()) {
+            return completedFuture(
+                    Beat.Answer.refusal(
+                            beat.epoch() == Beat.JOINS
+                                    ? Verdict.COORDINATOR_LOAD_IN_PROGRESS
+                                    : Verdict.UNKNOWN_MEMBER_ID));
+        }
+        long growth = group.consumers.growth(beat, topics);
+        if (growth > 0) {
+            keeper.requireRoom(growth);
+        }
+        Beat.Answer answer = group.consumers.heartbeat(nowMs(), beat, topics);
+        if (answer.verdict() != Verdict.NONE
+                || (beat.epoch() >= 0 && answer.assignment().isEmpty())) {
+            return completedFuture(answer);
+        }
+        return (group.consumers.isUnused()
+                        ? keeper.releaseIfUnused(group.id)
+                        : keeper.storeMembers(group, caller.on(thread)))
+                .thenApply(done -> answer);
+    }
+
+    /**
+     * Returns whether a member of the newer protocol may read the group's positions. All others
+     * may.
+     */
+    public CompletableFuture<Verdict> mayFetch(String groupId, Identity sender, int epoch) {
+        return CompletableFuture.supplyAsync(
+                () ->
+                        keeper.find(groupId)
+                                .filter(group -> !group.consumers.isUnused())
+                                .map(group -> group.consumers.mayFetch(sender, epoch))
+                                .orElse(Verdict.NONE),
+                thread);
     }
 
     public CompletableFuture<SyncAnswer> sync(
@@ -159,7 +334,8 @@ public final class Coordinator {
                     keeper.requireRoom(
                             assignments.values().stream().mapToLong(ByteString::size).sum());
                     CompletableFuture<SyncAnswer> answer = new CompletableFuture<>();
-                    membersOf(groupId, caller, sender)
+                    groupOf(groupId, caller, sender)
+                            .classic
                             .sync(
                                     nowMs(),
                                     sender,
@@ -190,7 +366,8 @@ public final class Coordinator {
                 verdict -> verdict,
                 () ->
                         completedFuture(
-                                membersOf(groupId, caller, sender)
+                                groupOf(groupId, caller, sender)
+                                        .classic
                                         .heartbeat(nowMs(), sender, generation)));
     }
 
@@ -209,22 +386,18 @@ public final class Coordinator {
                             senders.stream()
                                     .map(
                                             sender ->
-                                                    membersOf(groupId, caller, sender)
+                                                    groupOf(groupId, caller, sender)
+                                                            .members()
                                                             .leave(nowMs(), sender))
                                     .toList();
                     return keeper.releaseIfUnused(groupId).thenApply(done -> verdicts);
                 });
     }
 
-    public CompletableFuture<Committed> commit(
-            Caller caller,
-            String groupId,
-            Identity sender,
-            int generation,
-            List<GroupPosition> positions) {
-        Supplier<CompletableFuture<Committed>> step =
-                () -> store(caller, groupId, sender, generation, positions);
-        if (generation < 0) {
+    public CompletableFuture<Committed> commit(Caller caller, Commit commit) {
+        String groupId = commit.groupId;
+        Supplier<CompletableFuture<Committed>> step = () -> store(caller, commit);
+        if (commit.generation < 0) {
             return run(step);
         }
         Function<Verdict, Committed> refusal = verdict -> new Committed(verdict, List.of());
@@ -234,13 +407,11 @@ public final class Coordinator {
                                 .thenCompose(done -> ifHere(caller, groupId, refusal, step)));
     }
 
-    private CompletableFuture<Committed> store(
-            Caller caller,
-            String groupId,
-            Identity sender,
-            int generation,
-            List<GroupPosition> positions) {
-        Verdict verdict = membersOf(groupId, caller, sender).mayCommit(nowMs(), sender, generation);
+    private CompletableFuture<Committed> store(Caller caller, Commit commit) {
+        String groupId = commit.groupId;
+        List<GroupPosition> positions = commit.positions;
+        Verdict verdict =
+                commit.verdictIn(groupOf(groupId, caller, commit.sender).members(), nowMs());
         if (verdict != Verdict.NONE || positions.isEmpty()) {
             return completedFuture(new Committed(verdict, List.of()));
         }
@@ -253,7 +424,17 @@ public final class Coordinator {
                         .addAllPositions(positions)
                         .build();
         CompletableFuture<CommitResponse> answered =
-                caller.on(thread).callPatiently(GroupServiceGrpc.getCommitMethod(), request);
+                commit.writer.isEmpty()
+                        ? caller.on(thread)
+                                .callPatiently(GroupServiceGrpc.getCommitMethod(), request)
+                        : caller.on(thread)
+                                .callPatiently(
+                                        TransactionServiceGrpc.getStagePositionsMethod(),
+                                        StagePositionsRequest.newBuilder()
+                                                .setWriter(commit.writer.get())
+                                                .setCommit(request)
+                                                .build())
+                                .thenApply(StagePositionsResponse::getCommit);
         keeper.find(groupId).ifPresent(group -> group.noteCommit(answered));
         return answered.thenApply(
                 response -> new Committed(Verdict.NONE, response.getResultsList()));
@@ -291,9 +472,9 @@ public final class Coordinator {
     }
 
     /** Returns the state of a group, if this gateway coordinates it. */
-    public CompletableFuture<Optional<GroupView>> describe(String groupId) {
+    public CompletableFuture<Optional<Membership.View>> describe(String groupId) {
         return CompletableFuture.supplyAsync(
-                () -> keeper.find(groupId).map(group -> group.members.view()), thread);
+                () -> keeper.find(groupId).map(group -> group.members().view()), thread);
     }
 
     /** Leaves all groups to other gateways, and takes no more. */

@@ -5,9 +5,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import io.taffrail.kafka.group.ClassicGroup;
+import io.taffrail.kafka.group.ConsumerGroupView;
 import io.taffrail.kafka.group.GroupView;
 import io.taffrail.kafka.group.Identity;
 import io.taffrail.kafka.group.MemberView;
+import io.taffrail.kafka.group.Membership;
 import io.taffrail.kafka.group.Terms;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -23,24 +25,21 @@ final class Handovers {
     /** Limit of LeaseGroupRequest.handover. */
     static final int MAX_BYTES = 512 << 10;
 
-    private static final int VERSION = 1;
+    private static final int CLASSIC = 1;
+    private static final int CONSUMER = 2;
 
     private Handovers() {}
 
-    static ByteString write(GroupView group) {
+    static ByteString write(Membership.View group) {
         ByteString.Output bytes = ByteString.newOutput();
         CodedOutputStream out = CodedOutputStream.newInstance(bytes);
         try {
-            out.writeInt32NoTag(VERSION);
-            out.writeBoolNoTag(group.state() == ClassicGroup.State.STABLE);
-            out.writeInt32NoTag(group.generation());
-            out.writeStringNoTag(group.leaderId());
-            out.writeStringNoTag(group.protocolType());
-            out.writeStringNoTag(group.protocol());
-            for (MemberView member : group.members()) {
-                write(member.identity(), out);
-                write(member.terms(), out);
-                out.writeBytesNoTag(member.assignment());
+            if (group instanceof ConsumerGroupView consumers) {
+                out.writeInt32NoTag(CONSUMER);
+                ConsumerHandovers.write(consumers, out);
+            } else {
+                out.writeInt32NoTag(CLASSIC);
+                write((GroupView) group, out);
             }
             out.flush();
         } catch (IOException e) {
@@ -49,7 +48,20 @@ final class Handovers {
         return bytes.toByteString();
     }
 
-    private static void write(Identity identity, CodedOutputStream out) throws IOException {
+    private static void write(GroupView group, CodedOutputStream out) throws IOException {
+        out.writeBoolNoTag(group.state() == ClassicGroup.State.STABLE);
+        out.writeInt32NoTag(group.generation());
+        out.writeStringNoTag(group.leaderId());
+        out.writeStringNoTag(group.protocolType());
+        out.writeStringNoTag(group.protocol());
+        for (MemberView member : group.members()) {
+            write(member.identity(), out);
+            write(member.terms(), out);
+            out.writeBytesNoTag(member.assignment());
+        }
+    }
+
+    static void write(Identity identity, CodedOutputStream out) throws IOException {
         out.writeStringNoTag(identity.memberId());
         out.writeBoolNoTag(identity.instanceId().isPresent());
         if (identity.instanceId().isPresent()) {
@@ -74,10 +86,14 @@ final class Handovers {
     }
 
     /** Returns empty if there is no group, or another program or version has written the bytes. */
-    static Optional<GroupView> read(ByteString bytes) {
+    static Optional<Membership.View> read(ByteString bytes) {
         CodedInputStream in = bytes.newCodedInput();
         try {
-            if (in.isAtEnd() || in.readInt32() != VERSION) {
+            int version = in.isAtEnd() ? 0 : in.readInt32();
+            if (version == CONSUMER) {
+                return Optional.of(ConsumerHandovers.read(in));
+            }
+            if (version != CLASSIC) {
                 return Optional.empty();
             }
             return Optional.of(
@@ -98,11 +114,7 @@ final class Handovers {
     private static List<MemberView> members(CodedInputStream in) throws IOException {
         List<MemberView> members = new ArrayList<>();
         while (!in.isAtEnd()) {
-            Identity identity =
-                    new Identity(
-                            in.readString(),
-                            in.readBool() ? Optional.of(in.readString()) : Optional.empty(),
-                            in.readString());
+            Identity identity = identity(in);
             Terms terms =
                     new Terms(
                             in.readString(),
@@ -116,6 +128,13 @@ final class Handovers {
             members.add(new MemberView(identity, terms, ByteString.EMPTY, in.readBytes()));
         }
         return members;
+    }
+
+    static Identity identity(CodedInputStream in) throws IOException {
+        return new Identity(
+                in.readString(),
+                in.readBool() ? Optional.of(in.readString()) : Optional.empty(),
+                in.readString());
     }
 
     private static List<Terms.Protocol> protocols(CodedInputStream in) throws IOException {

@@ -3,6 +3,11 @@ package io.taffrail.kafka.coordinator;
 
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.group.ClassicGroup;
+import io.taffrail.kafka.group.ConsumerGroup;
+import io.taffrail.kafka.group.ConsumerGroupView;
+import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.group.Identity;
+import io.taffrail.kafka.group.Membership;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -14,7 +19,11 @@ final class HostedGroup {
     static final int PATIENCE_MS = 8_000;
 
     final String id;
-    final ClassicGroup members = new ClassicGroup();
+
+    /** At most one of the two has members (N6). */
+    final ClassicGroup classic = new ClassicGroup();
+
+    final ConsumerGroup consumers = new ConsumerGroup();
 
     /**
      * Latest caller of each principal that a broker has admitted to the group. They renew the lease
@@ -45,6 +54,32 @@ final class HostedGroup {
         this.id = id;
     }
 
+    Membership members() {
+        return consumers.isUnused() ? classic : consumers;
+    }
+
+    long revision() {
+        return classic.revision() + consumers.revision();
+    }
+
+    /**
+     * Continues with the members of a former holder, if their partitions fit into {@code
+     * freeBytes}.
+     */
+    void restore(long nowMs, Membership.View former, long freeBytes) {
+        if (former instanceof GroupView view) {
+            classic.restore(nowMs, view);
+        } else if (former instanceof ConsumerGroupView view
+                && view.members().stream()
+                                .flatMap(member -> member.topics().stream())
+                                .distinct()
+                                .mapToLong(topic -> topic.partitions())
+                                .sum()
+                        <= freeBytes / ConsumerGroup.PARTITION_BYTES) {
+            consumers.restore(nowMs, view);
+        }
+    }
+
     /** Adds a commit to those in flight. */
     void noteCommit(CompletableFuture<?> answered) {
         commits = CompletableFuture.allOf(commits, answered.handle((response, thrown) -> null));
@@ -70,8 +105,8 @@ final class HostedGroup {
      */
     Caller nextCaller() {
         Set<String> present =
-                members.view().members().stream()
-                        .map(member -> member.identity().principal())
+                members().view().identities().stream()
+                        .map(Identity::principal)
                         .collect(Collectors.toSet());
         if (admitted.keySet().stream().anyMatch(present::contains)) {
             admitted.keySet().retainAll(present);

@@ -127,8 +127,8 @@ final class LeaseKeeper {
                             former.filter(any -> bytes < maxBytes)
                                     .ifPresent(
                                             view -> {
-                                                group.members.restore(nowMs(), view);
-                                                bytes += group.members.bytes();
+                                                group.restore(nowMs(), view, maxBytes - bytes);
+                                                bytes += group.members().bytes();
                                             });
                         })
                 .whenComplete(
@@ -213,7 +213,7 @@ final class LeaseKeeper {
         bytes = 0;
         for (HostedGroup group : List.copyOf(groups.values())) {
             try {
-                bytes += group.members.bytes();
+                bytes += group.members().bytes();
                 if (group.lease != 0) {
                     tick(group, nowMs());
                 }
@@ -227,19 +227,19 @@ final class LeaseKeeper {
         }
         use = (double) bytes / maxBytes;
         groupCount = groups.size();
-        memberCount = groups.values().stream().mapToInt(group -> group.members.size()).sum();
+        memberCount = groups.values().stream().mapToInt(group -> group.members().size()).sum();
     }
 
     private void tick(HostedGroup group, long nowMs) {
-        int sizeBefore = group.members.size();
-        group.members.tick(nowMs);
-        if (nowMs >= group.leaseEndMs && group.members.size() < sizeBefore) {
+        int sizeBefore = group.members().size();
+        group.members().tick(nowMs);
+        if (nowMs >= group.leaseEndMs && group.members().size() < sizeBefore) {
             // Their heartbeats were refused, so they continue from the stored state.
             dissolve(group);
-        } else if (group.members.isUnused()) {
+        } else if (group.members().isUnused()) {
             var unused = release(group);
         } else if (!group.renewing
-                && (nowMs >= group.renewalMs || group.members.state() != group.reported)) {
+                && (nowMs >= group.renewalMs || group.members().state() != group.reported)) {
             renew(group);
         }
     }
@@ -270,7 +270,7 @@ final class LeaseKeeper {
                 dissolve(group);
             }
             case ACCESS_DENIED -> {
-                group.members.dismiss(nowMs(), caller.principal());
+                group.members().dismiss(nowMs(), caller.principal());
                 group.admitted.remove(caller.principal());
                 if (group.admitted.isEmpty()) {
                     dissolve(group);
@@ -282,13 +282,13 @@ final class LeaseKeeper {
 
     private void dissolve(HostedGroup group) {
         groups.remove(group.id, group);
-        group.members.dissolve();
+        group.classic.dissolve();
     }
 
     /** Returns the lease of a group that has no members left. Completes when that is answered. */
     CompletableFuture<Void> releaseIfUnused(String groupId) {
         HostedGroup group = groups.get(groupId);
-        return group != null && group.lease != 0 && group.members.isUnused()
+        return group != null && group.lease != 0 && group.members().isUnused()
                 ? release(group)
                 : completedFuture(null);
     }

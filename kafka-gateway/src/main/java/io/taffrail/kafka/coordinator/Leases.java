@@ -5,13 +5,11 @@ import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
-import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.group.ClassicGroup;
-import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.group.Membership;
 import io.taffrail.model.PlainText;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -24,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * @param holder address of this gateway
  * @param report describes the members of a group for the cluster's tools
  */
-record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
+record Leases(String holder, Function<Membership.View, LeaseGroupRequest.Builder> report) {
     private static final Logger LOG = LoggerFactory.getLogger(Leases.class);
     private static final int RENEWALS_IN_A_LEASE = 4;
 
@@ -35,7 +33,8 @@ record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
      * Takes or renews the lease for a client that waits. Completes with the members that a former
      * holder has left.
      */
-    CompletableFuture<Optional<GroupView>> take(HostedGroup group, Caller caller, long nowMs) {
+    CompletableFuture<Optional<Membership.View>> take(
+            HostedGroup group, Caller caller, long nowMs) {
         return caller.callPatiently(
                         GroupServiceGrpc.getLeaseGroupMethod(), requestFor(group).build())
                 .thenApply(
@@ -77,9 +76,8 @@ record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
 
     /** Completes when the next holder would get the present assignments, also after a crash. */
     CompletableFuture<?> store(HostedGroup group, Caller caller) {
-        if (group.storedRevision != group.members.revision()
-                || group.stored.isCompletedExceptionally()) {
-            group.storedRevision = group.members.revision();
+        if (group.storedRevision != group.revision() || group.stored.isCompletedExceptionally()) {
+            group.storedRevision = group.revision();
             group.stored =
                     caller.callPatiently(
                             GroupServiceGrpc.getLeaseGroupMethod(),
@@ -89,32 +87,26 @@ record Leases(String holder, Function<GroupView, List<LeasedMember>> report) {
     }
 
     private LeaseGroupRequest.Builder requestWithHandover(HostedGroup group) {
-        LeaseGroupRequest.Builder request =
-                requestFor(group).setHandoverVersion(group.members.revision());
-        GroupView view = group.members.view();
+        LeaseGroupRequest.Builder request = requestFor(group).setHandoverVersion(group.revision());
+        Membership.View view = group.members().view();
         ByteString state = Handovers.write(view);
         if (state.size() > Handovers.MAX_BYTES) {
             LOG.warn(
                     "group {} is too large to be stored; its members will join again if this process ends",
                     PlainText.line(group.id));
-        } else {
-            view.members().stream()
-                    .mapToInt(member -> member.terms().sessionTimeoutMs())
-                    .max()
-                    .ifPresent(longestMs -> request.setHandover(state).setHandoverMs(longestMs));
+        } else if (view.longestSessionMs() > 0) {
+            request.setHandover(state).setHandoverMs(view.longestSessionMs());
         }
         return request;
     }
 
     private LeaseGroupRequest.Builder requestFor(HostedGroup group) {
-        GroupView view = group.members.view();
+        Membership.View view = group.members().view();
         group.reported = view.state();
-        return LeaseGroupRequest.newBuilder()
+        return report.apply(view)
                 .setGroupId(group.id)
                 .setHolder(holder)
                 .setLease(group.lease)
-                .setProtocol(view.protocolType())
-                .addAllMembers(report.apply(view))
                 .setRebalancing(view.state() != ClassicGroup.State.STABLE);
     }
 }

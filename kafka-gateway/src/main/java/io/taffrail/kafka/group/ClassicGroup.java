@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -14,7 +15,7 @@ import java.util.function.Predicate;
  * and then wait for the assignment of their leader. Each rebalance begins a generation. Callbacks
  * must not call this object. For one thread.
  */
-public final class ClassicGroup {
+public final class ClassicGroup implements Membership {
     static final int MIN_SESSION_MS = 1_000;
     static final int MAX_SESSION_MS = 30 * 60_000;
     static final int MAX_MEMBERS = 10_000;
@@ -263,7 +264,12 @@ public final class ClassicGroup {
      * Returns whether positions may be committed. Members commit before they join again, and
      * programs that are no members only in an empty group.
      */
-    public Verdict mayCommit(long nowMs, Identity sender, int senderGeneration) {
+    @Override
+    public Verdict mayCommit(
+            long nowMs,
+            Identity sender,
+            int senderGeneration,
+            Map<String, Set<Integer>> partitions) {
         return senderGeneration < 0 && state == State.EMPTY
                 ? Verdict.NONE
                 : renew(nowMs, sender, senderGeneration, State.COMPLETING_REBALANCE);
@@ -281,7 +287,7 @@ public final class ClassicGroup {
         return state == refusing ? Verdict.REBALANCE_IN_PROGRESS : Verdict.NONE;
     }
 
-    /** Removes a member. An operator may name a static member without its id. */
+    @Override
     public Verdict leave(long nowMs, Identity sender) {
         if (offeredIds.remove(sender.memberId()) != null) {
             return Verdict.NONE;
@@ -300,7 +306,7 @@ public final class ClassicGroup {
         return verdict;
     }
 
-    /** Removes the members of a principal that has lost its permission. */
+    @Override
     public void dismiss(long nowMs, String principal) {
         removeIf(nowMs, member -> member.identity.principal().equals(principal));
     }
@@ -316,7 +322,7 @@ public final class ClassicGroup {
         }
     }
 
-    /** Applies the timeouts. */
+    @Override
     public void tick(long nowMs) {
         offeredIds.values().removeIf(endMs -> nowMs >= endMs);
         removeIf(nowMs, member -> member.isExpired(nowMs));
@@ -365,28 +371,32 @@ public final class ClassicGroup {
         }
     }
 
+    @Override
     public boolean has(Identity sender) {
         return members.check(sender) == Verdict.NONE;
     }
 
-    /** Returns a number that rises whenever assignments or their owners change. */
+    @Override
     public long revision() {
         return revision;
     }
 
+    @Override
     public int size() {
         return members.all().size();
     }
 
-    /** Returns whether the group has no member, and expects none. */
+    @Override
     public boolean isUnused() {
         return state == State.EMPTY && offeredIds.isEmpty();
     }
 
+    @Override
     public State state() {
         return state;
     }
 
+    @Override
     public GroupView view() {
         return new GroupView(
                 state,
@@ -397,11 +407,16 @@ public final class ClassicGroup {
                 members.all().stream().map(member -> member.view(protocol)).toList());
     }
 
-    /** Returns an estimate of the group's memory. */
+    @Override
     public long bytes() {
         return 1_024L * (1 + offeredIds.size())
                 + members.all().stream()
                         .mapToLong(member -> member.terms.bytes() + member.assignment.size())
                         .sum();
+    }
+
+    @Override
+    public Optional<String> principalOf(String memberId) {
+        return members.withId(memberId).map(member -> member.identity.principal());
     }
 }

@@ -107,7 +107,9 @@ final class AclBindings {
         return of(
                 new KafkaAcl(
                         rule.principal(),
-                        rule.kind().name(),
+                        rule.isOfStagedWriters()
+                                ? ResourceType.TRANSACTIONAL_ID.name()
+                                : rule.kind().name(),
                         rule.kind() == ResourceKind.CLUSTER
                                 ? NamePattern.parse(Resource.CLUSTER_NAME)
                                 : rule.name(),

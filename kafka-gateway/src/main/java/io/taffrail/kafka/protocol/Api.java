@@ -6,12 +6,15 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreatePartitionsRequestData;
@@ -26,8 +29,11 @@ import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
@@ -38,6 +44,7 @@ import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
@@ -48,6 +55,7 @@ import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Readable;
@@ -133,12 +141,12 @@ record Api<Q extends ApiMessage>(
                             LeaveGroupHandler::answer),
                     new Api<>(
                             ApiKeys.OFFSET_COMMIT,
-                            8,
+                            9,
                             OffsetCommitRequestData::new,
                             OffsetCommitHandler::answer),
                     new Api<>(
                             ApiKeys.OFFSET_FETCH,
-                            8,
+                            9,
                             OffsetFetchRequestData::new,
                             OffsetFetchHandler::answer),
                     new Api<>(
@@ -261,6 +269,42 @@ record Api<Q extends ApiMessage>(
                             1,
                             ConsumerGroupHeartbeatRequestData::new,
                             ConsumerGroupHeartbeatHandler::answer),
+                    new Api<>(
+                            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+                            1,
+                            ConsumerGroupDescribeRequestData::new,
+                            ConsumerGroupDescribeHandler::answer),
+                    new Api<>(
+                            ApiKeys.ADD_PARTITIONS_TO_TXN,
+                            3,
+                            AddPartitionsToTxnRequestData::new,
+                            TransactionHandlers::addPartitions),
+                    new Api<>(
+                            ApiKeys.ADD_OFFSETS_TO_TXN,
+                            3,
+                            AddOffsetsToTxnRequestData::new,
+                            TransactionHandlers::addOffsets),
+                    new Api<>(ApiKeys.END_TXN, 3, EndTxnRequestData::new, TransactionHandlers::end),
+                    new Api<>(
+                            ApiKeys.TXN_OFFSET_COMMIT,
+                            3,
+                            TxnOffsetCommitRequestData::new,
+                            TxnOffsetCommitHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_TRANSACTIONS,
+                            1,
+                            ListTransactionsRequestData::new,
+                            TransactionListHandlers::list),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_TRANSACTIONS,
+                            0,
+                            DescribeTransactionsRequestData::new,
+                            TransactionListHandlers::describe),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_PRODUCERS,
+                            0,
+                            DescribeProducersRequestData::new,
+                            TransactionListHandlers::producers),
                     new Api<>(
                             ApiKeys.SHARE_GROUP_HEARTBEAT,
                             1,

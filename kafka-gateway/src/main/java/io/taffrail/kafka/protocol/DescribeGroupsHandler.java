@@ -43,7 +43,8 @@ final class DescribeGroupsHandler {
                 .thenCombine(
                         call.coordinator().describe(groupId),
                         (stored, hosted) ->
-                                hosted.map(DescribeGroupsHandler::of)
+                                hosted.map(GroupReports::inClassicForm)
+                                        .map(DescribeGroupsHandler::of)
                                         .or(() -> stored.map(DescribeGroupsHandler::of))
                                         .orElseGet(
                                                 () -> new DescribedGroup().setGroupState("Dead")));
@@ -92,6 +93,6 @@ final class DescribeGroupsHandler {
         return new DescribedGroupMember()
                 .setMemberId(id)
                 .setClientId(clientId)
-                .setClientHost("/" + address.replaceFirst(":\\d+$", ""));
+                .setClientHost(GroupReports.host(address));
     }
 }

@@ -21,6 +21,7 @@ final class FindCoordinatorHandler {
     private static final Logger LOG = LoggerFactory.getLogger(FindCoordinatorHandler.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);
     private static final byte GROUP = 0;
+    private static final byte TRANSACTION = 1;
     private static final short FIRST_VERSION_WITH_LISTS = 4;
 
     private FindCoordinatorHandler() {}
@@ -45,42 +46,50 @@ final class FindCoordinatorHandler {
     private static CompletableFuture<Coordinator> find(Call call, byte keyType, String key) {
         Coordinator answer =
                 new Coordinator().setKey(key).setNodeId(-1).setPort(-1).setErrorMessage(null);
-        if (keyType != GROUP) {
-            // Other clients retry all errors but this one. The Java client would hide its message.
-            Errors error =
-                    call.session.isJava()
-                            ? Errors.INVALID_REQUEST
-                            : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-            return CompletableFuture.completedFuture(
-                    answer.setErrorCode(error.code())
-                            .setErrorMessage(InitProducerIdHandler.NO_TRANSACTIONS));
+        if (keyType == TRANSACTION) {
+            return described(
+                    answer, call.topology().thenApply(topology -> topology.choose(key, 0)));
         }
-        return Groups.describe(call.caller(), key)
-                .thenApply(
-                        found ->
-                                found.isPresent()
-                                        ? found.get().getGroup()
-                                        : GroupSummary.newBuilder().setGroupId(key).build())
-                .thenCompose(
-                        group ->
-                                call.topology()
-                                        .thenApply(topology -> coordinatorOf(group, topology)))
-                .handle(
-                        (node, thrown) -> {
-                            if (thrown != null) {
-                                LogFailure failure = Failures.of(thrown);
-                                return answer.setErrorCode(
-                                                (Failures.passes(failure)
-                                                                ? Errors.COORDINATOR_NOT_AVAILABLE
-                                                                : KafkaErrors.ofGroup(failure))
-                                                        .code())
-                                        .setErrorMessage(failure.message());
-                            }
+        if (keyType != GROUP) {
+            return CompletableFuture.completedFuture(
+                    answer.setErrorCode(Errors.INVALID_REQUEST.code())
+                            .setErrorMessage(
+                                    "Taffrail has only coordinators of groups and transactions"));
+        }
+        return described(
+                answer,
+                Groups.describe(call.caller(), key)
+                        .thenApply(
+                                found ->
+                                        found.isPresent()
+                                                ? found.get().getGroup()
+                                                : GroupSummary.newBuilder().setGroupId(key).build())
+                        .thenCompose(
+                                group ->
+                                        call.topology()
+                                                .thenApply(
+                                                        topology ->
+                                                                coordinatorOf(group, topology))));
+    }
 
-                            return answer.setNodeId(node.id())
-                                    .setHost(node.address().host())
-                                    .setPort(node.address().port());
-                        });
+    private static CompletableFuture<Coordinator> described(
+            Coordinator answer, CompletableFuture<Topology.Node> chosen) {
+        return chosen.handle(
+                (node, thrown) -> {
+                    if (thrown != null) {
+                        LogFailure failure = Failures.of(thrown);
+                        return answer.setErrorCode(
+                                        (Failures.passes(failure)
+                                                        ? Errors.COORDINATOR_NOT_AVAILABLE
+                                                        : KafkaErrors.ofGroup(failure))
+                                                .code())
+                                .setErrorMessage(failure.message());
+                    }
+
+                    return answer.setNodeId(node.id())
+                            .setHost(node.address().host())
+                            .setPort(node.address().port());
+                });
     }
 
     private static Topology.Node coordinatorOf(GroupSummary group, Topology topology) {

@@ -6,9 +6,11 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.CorruptRecordsException;
+import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordHeader;
+import io.taffrail.model.batch.WriterIds;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -57,8 +59,14 @@ final class IncomingRecords {
                 throw invalid("expected exactly one whole batch for each partition");
             }
             batch.ensureValid();
-            if (batch.isTransactional() || batch.isControlBatch()) {
-                throw invalid(InitProducerIdHandler.NO_TRANSACTIONS);
+            if (batch.isControlBatch()) {
+                throw invalid("only brokers write control batches");
+            }
+            if (batch.isTransactional()
+                    && !(batch.hasProducerId()
+                            && WriterIds.isWriter(KafkaWriters.fromKafka(batch.producerId())))) {
+                throw invalid(
+                        "a batch of a transaction needs the producer id of its transactional.id");
             }
             Compression codec = Compression.valueOf(batch.compressionType().name());
             return build(
@@ -115,7 +123,12 @@ final class IncomingRecords {
             throw invalid("the batch has a wrong number of records");
         }
         RecordBatchBuilder builder = new RecordBatchBuilder(codec, plain.remaining() + 3 * count);
-        if (batch.hasProducerId()) {
+        if (batch.isTransactional()) {
+            builder.producer(
+                    KafkaWriters.fromKafka(batch.producerId()),
+                    Markers.STAGED,
+                    batch.baseSequence());
+        } else if (batch.hasProducerId()) {
             builder.producer(batch.producerId(), batch.producerEpoch(), batch.baseSequence());
         }
         for (int i = 0; i < count; i++) {

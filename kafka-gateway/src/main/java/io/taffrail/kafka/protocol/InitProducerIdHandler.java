@@ -7,24 +7,19 @@ import io.taffrail.kafka.cluster.Failures;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * InitProducerId: a new id for an idempotent producer, also if it has one. Clients raise their
  * epoch themselves.
  */
 final class InitProducerIdHandler {
-    static final String NO_TRANSACTIONS =
-            "Taffrail's Kafka gateway does not support Kafka's transactions; remove transactional.id";
-
     private InitProducerIdHandler() {}
 
     static CompletableFuture<InitProducerIdResponseData> answer(
             InitProducerIdRequestData request, Call call) {
         InitProducerIdResponseData response = new InitProducerIdResponseData();
         if (request.transactionalId() != null) {
-            return CompletableFuture.completedFuture(
-                    response.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code()));
+            return TransactionHandlers.init(request, call);
         }
         return call.caller()
                 .callPatiently(

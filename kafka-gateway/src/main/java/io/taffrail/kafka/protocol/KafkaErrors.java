@@ -50,6 +50,7 @@ final class KafkaErrors {
                     failure.field().orElse("").endsWith("max_timestamp_ms")
                             ? Errors.INVALID_TIMESTAMP
                             : Errors.INVALID_RECORD;
+            case TRANSACTION_TOO_LARGE -> Errors.INVALID_RECORD;
             case DISK_FULL, CORRUPT_LOG, READ_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             default ->
                     Failures.passes(failure)
@@ -89,7 +90,7 @@ final class KafkaErrors {
     }
 
     /** Looks at the kind in a permission such as "read topic:orders". A name may be any text. */
-    private static boolean isOnTopic(String permission) {
+    static boolean isOnTopic(String permission) {
         return permission.startsWith("topic:", permission.indexOf(' ') + 1);
     }
 

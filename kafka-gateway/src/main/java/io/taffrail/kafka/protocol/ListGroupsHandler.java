@@ -46,7 +46,7 @@ final class ListGroupsHandler {
                 .setGroupId(group.getGroupId())
                 .setProtocolType(GroupReports.protocolType(group))
                 .setGroupState(GroupReports.state(group))
-                .setGroupType("classic");
+                .setGroupType(GroupReports.hasNewerProtocol(group) ? "consumer" : "classic");
     }
 
     private static boolean passes(List<String> filter, String value) {

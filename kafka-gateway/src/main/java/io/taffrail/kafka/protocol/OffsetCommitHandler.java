@@ -11,6 +11,7 @@ import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -41,7 +42,13 @@ final class OffsetCommitHandler {
                     new OffsetCommitResponseTopic().setName(topic.name());
             response.topics().add(answers);
             for (OffsetCommitRequestPartition each : topic.partitions()) {
-                GroupPosition position = position(topic.name(), each);
+                GroupPosition position =
+                        position(
+                                topic.name(),
+                                each.partitionIndex(),
+                                each.committedOffset(),
+                                each.committedLeaderEpoch(),
+                                each.committedMetadata());
                 OffsetCommitResponsePartition answer =
                         new OffsetCommitResponsePartition()
                                 .setPartitionIndex(each.partitionIndex())
@@ -56,10 +63,12 @@ final class OffsetCommitHandler {
         return call.coordinator()
                 .commit(
                         call.caller(),
-                        request.groupId(),
-                        call.sender(request.memberId(), request.groupInstanceId()),
-                        request.generationIdOrMemberEpoch(),
-                        positions)
+                        new Coordinator.Commit(
+                                request.groupId(),
+                                call.sender(request.memberId(), request.groupInstanceId()),
+                                request.generationIdOrMemberEpoch(),
+                                positions,
+                                Optional.empty()))
                 .handle(
                         (committed, thrown) -> {
                             for (int i = 0; i < pending.size(); i++) {
@@ -73,21 +82,22 @@ final class OffsetCommitHandler {
                         });
     }
 
-    private static GroupPosition position(String topic, OffsetCommitRequestPartition commit) {
-        Position.Builder position = Position.newBuilder().setOffset(commit.committedOffset());
-        if (commit.committedLeaderEpoch() >= 0) {
-            position.setLeaderEpoch(commit.committedLeaderEpoch());
+    static GroupPosition position(
+            String topic, int partition, long offset, int leaderEpoch, String metadataOrNull) {
+        Position.Builder position = Position.newBuilder().setOffset(offset);
+        if (leaderEpoch >= 0) {
+            position.setLeaderEpoch(leaderEpoch);
         }
         return GroupPosition.newBuilder()
                 .setTopic(topic)
-                .setPartition(commit.partitionIndex())
+                .setPartition(partition)
                 .setPosition(position)
-                .setMetadata(Objects.requireNonNullElse(commit.committedMetadata(), ""))
+                .setMetadata(Objects.requireNonNullElse(metadataOrNull, ""))
                 .build();
     }
 
     /** Refuses a position for which the broker would refuse the whole request. */
-    private static Errors check(GroupPosition position) {
+    static Errors check(GroupPosition position) {
         if (position.getPartition() < 0 || !Topic.isValid(position.getTopic())) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
@@ -97,7 +107,7 @@ final class OffsetCommitHandler {
                 : Errors.NONE;
     }
 
-    private static short code(Coordinator.Committed committed, int index, Call call) {
+    static short code(Coordinator.Committed committed, int index, Call call) {
         if (committed.verdict() != Verdict.NONE) {
             return KafkaErrors.ofCommit(committed.verdict()).code();
         }
@@ -106,7 +116,7 @@ final class OffsetCommitHandler {
                 : code(Failures.of(committed.results().get(index)), call);
     }
 
-    private static short code(LogFailure failure, Call call) {
+    static short code(LogFailure failure, Call call) {
         if (failure.error() == LogError.BAD_CREDENTIALS) {
             return refuseToken(call).code();
         }

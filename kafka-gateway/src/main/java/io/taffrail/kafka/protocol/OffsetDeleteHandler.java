@@ -37,7 +37,9 @@ final class OffsetDeleteHandler {
                         .distinct()
                         .toList();
         CompletableFuture<Optional<GroupView>> hosted =
-                call.coordinator().describe(request.groupId());
+                call.coordinator()
+                        .describe(request.groupId())
+                        .thenApply(found -> found.map(GroupReports::inClassicForm));
         return Topics.leaders(call.caller(), names)
                 .thenCompose(
                         state ->

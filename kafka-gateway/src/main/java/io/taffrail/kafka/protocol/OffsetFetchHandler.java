@@ -8,10 +8,12 @@ import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
 import io.taffrail.kafka.cluster.Partition;
+import io.taffrail.kafka.group.Verdict;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -36,7 +38,7 @@ final class OffsetFetchHandler {
             OffsetFetchRequestData request, Call call) {
         OffsetFetchResponseData response = new OffsetFetchResponseData();
         if (call.version() >= FIRST_VERSION_WITH_LISTS) {
-            return call.each(request.groups(), group -> fetch(call, group))
+            return call.each(request.groups(), group -> fetch(call, group, request.requireStable()))
                     .thenApply(response::setGroups);
         }
         OffsetFetchRequestGroup only =
@@ -47,7 +49,7 @@ final class OffsetFetchHandler {
                                         ? null
                                         : Lists.transform(
                                                 request.topics(), OffsetFetchHandler::inNewForm));
-        return fetch(call, only)
+        return fetch(call, only, request.requireStable())
                 .thenApply(
                         group -> {
                             for (OffsetFetchResponseTopics topic : group.topics()) {
@@ -64,24 +66,45 @@ final class OffsetFetchHandler {
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetch(
-            Call call, OffsetFetchRequestGroup group) {
+            Call call, OffsetFetchRequestGroup group, boolean isStable) {
+        if (group.memberId() == null && group.memberEpoch() < 0) {
+            return read(call, group, isStable);
+        }
+        return call.coordinator()
+                .mayFetch(
+                        group.groupId(),
+                        call.sender(Objects.requireNonNullElse(group.memberId(), ""), null),
+                        group.memberEpoch())
+                .thenComposeAsync(
+                        verdict ->
+                                verdict == Verdict.NONE
+                                        ? read(call, group, isStable)
+                                        : CompletableFuture.completedFuture(
+                                                new OffsetFetchResponseGroup()
+                                                        .setGroupId(group.groupId())
+                                                        .setErrorCode(KafkaErrors.code(verdict))),
+                        call.session.thread());
+    }
+
+    private static CompletableFuture<OffsetFetchResponseGroup> read(
+            Call call, OffsetFetchRequestGroup group, boolean isStable) {
         Caller caller = call.caller();
         return call.coordinator()
                 .afterCommits(group.groupId())
-                .thenCompose(done -> Groups.positions(caller, group.groupId()))
+                .thenCompose(done -> Groups.positions(caller, group.groupId(), isStable))
                 .thenApply(positions -> describe(group, positions, Errors.NONE))
                 .exceptionally(
                         thrown ->
                                 describe(
                                         group,
-                                        List.of(),
+                                        Groups.Positions.NONE,
                                         KafkaErrors.ofGroup(Failures.of(thrown))));
     }
 
     private static OffsetFetchResponseGroup describe(
-            OffsetFetchRequestGroup group, List<GroupPosition> positions, Errors error) {
+            OffsetFetchRequestGroup group, Groups.Positions positions, Errors error) {
         Map<Partition, GroupPosition> stored = new LinkedHashMap<>();
-        for (GroupPosition position : positions) {
+        for (GroupPosition position : positions.committed()) {
             stored.put(new Partition(position.getTopic(), position.getPartition()), position);
         }
         Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
@@ -89,7 +112,11 @@ final class OffsetFetchHandler {
             topics.computeIfAbsent(
                             wanted.topic(), name -> new OffsetFetchResponseTopics().setName(name))
                     .partitions()
-                    .add(partition(wanted.number(), stored.get(wanted)));
+                    .add(
+                            positions.pending().contains(wanted)
+                                    ? partition(wanted.number(), null)
+                                            .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code())
+                                    : partition(wanted.number(), stored.get(wanted)));
         }
         return new OffsetFetchResponseGroup()
                 .setGroupId(group.groupId())
@@ -137,7 +164,10 @@ final class OffsetFetchHandler {
                                                         .setCommittedLeaderEpoch(
                                                                 each.committedLeaderEpoch())
                                                         .setMetadata(each.metadata())
-                                                        .setErrorCode(errorCode))
+                                                        .setErrorCode(
+                                                                errorCode == 0
+                                                                        ? each.errorCode()
+                                                                        : errorCode))
                                 .toList());
     }
 }

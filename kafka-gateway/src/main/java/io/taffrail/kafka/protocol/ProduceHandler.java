@@ -11,6 +11,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.WriterIds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -112,6 +113,10 @@ final class ProduceHandler {
                     new ConvertedBatch(
                             IncomingRecords.convert(records, call.memory().maxBatchBytes()),
                             records.sizeInBytes());
+            if (request.acks() != -1 && WriterIds.isWriter(batch.batch().producerId())) {
+                throw new RefusedException(
+                        LogFailure.of(LogError.INVALID_BATCH, "a transaction needs acks=all"));
+            }
             return call.session
                     .appends()
                     .append(new Partition(topic, data.index()), options(request, call), batch);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.cache.CacheBuilder;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
@@ -19,6 +20,7 @@ import io.taffrail.model.config.KafkaListener.Protocol;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -34,6 +36,9 @@ public final class Session implements Conversation {
     private static final Set<ApiKeys> WITHOUT_IDENTITY =
             EnumSet.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
+    /** For a further writer, the next EndTxn of another one costs one more round trip. */
+    private static final int MAX_WRITERS = 64;
+
     /** Time that a client has to authenticate. */
     private static final long GRACE_MS = 30_000;
 
@@ -46,6 +51,7 @@ public final class Session implements Conversation {
     private final Channel channel;
     private final Optional<SslHandler> tls;
     private final long openedMs = System.currentTimeMillis();
+    private Map<Long, Integer> transactionNumbers; // null until it is needed
     private Caller caller;
     private Appends appends;
     private Reads reads;
@@ -166,6 +172,19 @@ public final class Session implements Conversation {
 
     boolean isJava() {
         return software.equals("apache-kafka-java");
+    }
+
+    /** Returns the numbers of the transactions that this connection has learnt, by writer (K2). */
+    Map<Long, Integer> transactionNumbers() {
+        if (transactionNumbers == null) {
+            transactionNumbers =
+                    CacheBuilder.newBuilder()
+                            .concurrencyLevel(1)
+                            .maximumSize(MAX_WRITERS)
+                            .<Long, Integer>build()
+                            .asMap();
+        }
+        return transactionNumbers;
     }
 
     Appends appends() {

@@ -20,14 +20,15 @@ final class TopicIds {
         return new Uuid(bits.getMostSignificantBits(), bits.getLeastSignificantBits());
     }
 
+    static UUID fromKafka(Uuid id) {
+        return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
+    }
+
     /** Returns the topic that has an id. */
     static CompletableFuture<TopicDescription> find(Call call, Uuid id) {
         return Topics.describe(
                 call.caller(),
-                DescribeTopicRequest.newBuilder()
-                        .setTopicId(
-                                new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits())
-                                        .toString()));
+                DescribeTopicRequest.newBuilder().setTopicId(fromKafka(id).toString()));
     }
 
     /** Returns the error of a request that names a topic by its id. */

@@ -4,11 +4,14 @@ package io.taffrail.kafka.coordinator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.taffrail.api.v1.Writer;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.group.Identity;
 import io.taffrail.kafka.group.Terms;
+import io.taffrail.kafka.group.Verdict;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class HostedGroupTest {
@@ -28,7 +31,7 @@ class HostedGroupTest {
                         List.of(new Terms.Protocol("range", ByteString.EMPTY)),
                         false,
                         false);
-        group.members.join(
+        group.classic.join(
                 0,
                 new Identity("", Optional.empty(), staying.principal()),
                 terms,
@@ -51,5 +54,43 @@ class HostedGroupTest {
             assertThat(hosted.holdsBackCommits(noticedMs + HostedGroup.PATIENCE_MS - 1)).isTrue();
             assertThat(hosted.holdsBackCommits(noticedMs + HostedGroup.PATIENCE_MS)).isFalse();
         }
+    }
+
+    @Test
+    void aProducerOfAnotherUserCommitsForAMemberThatWaitsForItsAssignment() {
+        HostedGroup group = new HostedGroup("billing");
+        Terms terms =
+                new Terms(
+                        "client",
+                        "host:1",
+                        10_000,
+                        10_000,
+                        "consumer",
+                        List.of(new Terms.Protocol("range", ByteString.EMPTY)),
+                        false,
+                        false);
+        group.classic.join(
+                0, new Identity("", Optional.empty(), "reader"), terms, "a", answer -> {});
+        group.classic.tick(5_000);
+        Identity reader = new Identity("a", Optional.empty(), "reader");
+        Identity writer = new Identity("a", Optional.empty(), "writer");
+        Optional<Writer> transaction = Optional.of(Writer.getDefaultInstance());
+
+        assertThat(
+                        Stream.of(
+                                        new Coordinator.Commit(
+                                                "billing", reader, 1, List.of(), Optional.empty()),
+                                        new Coordinator.Commit(
+                                                "billing", writer, 1, List.of(), Optional.empty()),
+                                        new Coordinator.Commit(
+                                                "billing", writer, 1, List.of(), transaction),
+                                        new Coordinator.Commit(
+                                                "billing", writer, 0, List.of(), transaction))
+                                .map(commit -> commit.verdictIn(group.members(), 5_000)))
+                .containsExactly(
+                        Verdict.REBALANCE_IN_PROGRESS,
+                        Verdict.UNKNOWN_MEMBER_ID,
+                        Verdict.NONE,
+                        Verdict.ILLEGAL_GENERATION);
     }
 }

@@ -98,7 +98,8 @@ class ClassicGroupTest {
         assertThat(joined.get("b").members()).isEmpty();
         sync("b");
         assertThat(synced).isEmpty();
-        assertThat(group.mayCommit(nowMs, member("b"), 1)).isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
+        assertThat(group.mayCommit(nowMs, member("b"), 1, Map.of()))
+                .isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
         sync("a");
         assertThat(synced.get("b").assignment()).isEqualTo(SHARE);
     }
@@ -108,12 +109,14 @@ class ClassicGroupTest {
         stableWithTwo();
         joinNew("c");
         assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
-        assertThat(group.mayCommit(nowMs, member("a"), 1)).isEqualTo(Verdict.NONE);
+        assertThat(group.mayCommit(nowMs, member("a"), 1, Map.of())).isEqualTo(Verdict.NONE);
         rejoin("a");
         rejoin("b");
         sync("a");
-        assertThat(group.mayCommit(nowMs, member("a"), 1)).isEqualTo(Verdict.ILLEGAL_GENERATION);
-        assertThat(group.mayCommit(nowMs, member(""), -1)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        assertThat(group.mayCommit(nowMs, member("a"), 1, Map.of()))
+                .isEqualTo(Verdict.ILLEGAL_GENERATION);
+        assertThat(group.mayCommit(nowMs, member(""), -1, Map.of()))
+                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
     }
 
     @Test
@@ -154,7 +157,7 @@ class ClassicGroupTest {
         sync("b2");
         assertThat(synced.get("b2").assignment()).isEqualTo(SHARE);
         assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(Verdict.NONE);
-        assertThat(group.mayCommit(nowMs, instance("b", "pod"), 1))
+        assertThat(group.mayCommit(nowMs, instance("b", "pod"), 1, Map.of()))
                 .isEqualTo(Verdict.FENCED_INSTANCE_ID);
     }
 
@@ -171,7 +174,8 @@ class ClassicGroupTest {
     void anotherPrincipalCannotActAsAMember() {
         stableWithTwo();
         Identity stranger = new Identity("a", Optional.empty(), "mallory");
-        assertThat(group.mayCommit(nowMs, stranger, 1)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        assertThat(group.mayCommit(nowMs, stranger, 1, Map.of()))
+                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
         assertThat(group.leave(nowMs, stranger)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
         join("m", new Identity("", Optional.of("pod"), "mallory"), terms(false, "range"));
         assertThat(joined.get("m").verdict()).isEqualTo(Verdict.FENCED_INSTANCE_ID);
@@ -216,7 +220,7 @@ class ClassicGroupTest {
     void aKnownMemberIdWithAnUnknownInstanceIdIsRefused() {
         stableWithTwo();
 
-        assertThat(group.mayCommit(nowMs, instance("b", "other"), 1))
+        assertThat(group.mayCommit(nowMs, instance("b", "other"), 1, Map.of()))
                 .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
         assertThat(group.leave(nowMs, instance("a", "other"))).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
     }

@@ -114,7 +114,7 @@ class OffsetCommitHandlerTest {
                         Optional.empty(),
                         new SignedInUsers(),
                         null,
-                        new Coordinator("gateway", 1 << 20, group -> List.of(), threads.next()),
+                        new Coordinator("gateway", 1 << 20, GroupReports::report, threads.next()),
                         null,
                         null,
                         null,

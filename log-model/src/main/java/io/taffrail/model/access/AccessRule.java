@@ -98,4 +98,11 @@ public record AccessRule(
     public String toString() {
         return principal + " " + operation + " " + resource();
     }
+
+    /**
+     * Returns whether this is {@code write group}, which stands for a transactional id of Kafka.
+     */
+    public boolean isOfStagedWriters() {
+        return kind == ResourceKind.GROUP && operation == Operation.WRITE;
+    }
 }

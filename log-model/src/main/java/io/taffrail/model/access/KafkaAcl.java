@@ -40,6 +40,9 @@ public record KafkaAcl(
                     onGroup("ALTER", Operation.ALTER),
                     onGroup("DESCRIBE", Operation.DESCRIBE),
                     onGroup("DESCRIBE_CONFIGS", Operation.DESCRIBE),
+                    onTransactions("ALL", Operation.WRITE),
+                    onTransactions("WRITE", Operation.WRITE),
+                    onTransactions("DESCRIBE", Operation.DESCRIBE),
                     onCluster("ALL", Permission.onCluster(Operation.ADMIN)),
                     onCluster("ALTER", Permission.onCluster(Operation.ADMIN)),
                     onCluster("DESCRIBE", Permission.onCluster(Operation.DESCRIBE)),
@@ -61,6 +64,10 @@ public record KafkaAcl(
 
     private static Map.Entry<String, Permission> onGroup(String kafka, Operation own) {
         return Map.entry("GROUP " + kafka, Permission.onGroup(own, ""));
+    }
+
+    private static Map.Entry<String, Permission> onTransactions(String kafka, Operation own) {
+        return Map.entry("TRANSACTIONAL_ID " + kafka, Permission.onGroup(own, ""));
     }
 
     private static Map.Entry<String, Permission> onCluster(String kafka, Permission own) {

@@ -11,6 +11,7 @@ public enum ResourceKind {
     GROUP(
             Set.of(
                     Operation.READ,
+                    Operation.WRITE,
                     Operation.DELETE,
                     Operation.ALTER,
                     Operation.DESCRIBE,

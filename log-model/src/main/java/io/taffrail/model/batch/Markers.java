@@ -12,11 +12,24 @@ import java.nio.ByteBuffer;
 public final class Markers {
     static final int FLAGS = RecordBatchLayout.FLAG_TRANSACTIONAL | RecordBatchLayout.FLAG_CONTROL;
 
+    /**
+     * Number in all batches of a staged writer, which no other writer reaches. So its share is all
+     * batches since its last marker (K1).
+     */
+    public static final int STAGED = Integer.MAX_VALUE;
+
+    /** Count that commits a whole share, also if its sequences have wrapped around. */
+    public static final int ALL = Integer.MAX_VALUE;
+
     private Markers() {}
 
     /** Returns a marker. Its timestamps are 0, so that it does not affect searches by time. */
     public static ProducedBatch of(long writerId, int number, int count) {
         return ProducedBatch.builder().flags(FLAGS).producer(writerId, number, count).build();
+    }
+
+    public static boolean isStaged(long producerId, int number) {
+        return number == STAGED && WriterIds.isWriter(producerId);
     }
 
     public static boolean isMarker(ByteBuffer entry, int at) {

@@ -146,6 +146,9 @@ public final class FeatureLevel {
     /** Level with recovery points, their restore, and the topic setting that excludes from them. */
     public static final int BACKUPS = 5;
 
+    /** Level with staged writers, which serve the transactions of Kafka's clients. */
+    public static final int STAGED_WRITERS = 5;
+
     /** Highest level that this software supports. */
     public static final int MAX = 5;
 

@@ -29,9 +29,15 @@ public sealed interface BackupChange {
      *
      * @param createdMs time at which the last topic was created; empty before that (B11)
      * @param isReleased whether the point is no longer kept (B16)
+     * @param firstProducerId lowest number of a producer or writer that began after the restore
+     *     (B12)
      */
     record Origin(
-            BackupPoint point, boolean isRehearsal, OptionalLong createdMs, boolean isReleased)
+            BackupPoint point,
+            long firstProducerId,
+            boolean isRehearsal,
+            OptionalLong createdMs,
+            boolean isReleased)
             implements BackupChange {}
 
     /** Records that the replicas of a partition must fetch, or empty if none are left (B13). */

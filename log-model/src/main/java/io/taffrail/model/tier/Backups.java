@@ -64,6 +64,14 @@ public record Backups(
     }
 
     /**
+     * Returns the number below which producers and writers are older than the restore, or 0 without
+     * one.
+     */
+    public long firstProducerId() {
+        return origin.map(Origin::firstProducerId).orElse(0L);
+    }
+
+    /**
      * Returns whether the restored point is kept, so that nothing in the store is deleted (B16).
      */
     public boolean keepsOrigin() {

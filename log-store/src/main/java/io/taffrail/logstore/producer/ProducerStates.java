@@ -163,7 +163,8 @@ public final class ProducerStates {
     /** Keeps only the latest writers that aborted, whose late batches may still arrive. */
     synchronized void noteAbort(long writerId, int number) {
         ProducerState state = byId.get(writerId);
-        if (state != null && state.epoch() == number) {
+        // A staged writer continues its sequences after an abort (K7).
+        if (state != null && state.epoch() == number && number != Markers.STAGED) {
             abortedWriters.add(writerId);
             if (abortedWriters.size() > limit.maxAbortedWriters()) {
                 forgetAbortedWriter();

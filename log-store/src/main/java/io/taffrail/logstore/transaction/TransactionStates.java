@@ -61,7 +61,7 @@ public final class TransactionStates {
         }
         long markerOffset = RecordBatchLayout.baseOffset(entry, at);
         int count = RecordBatchLayout.baseSequence(entry, at);
-        if (count < ended.endSequence()) {
+        if (count < ended.endSequence() && count != Markers.ALL) {
             Range range =
                     new Range(id.writerId(), id.number(), ended.firstOffset(), markerOffset, count);
             byMarker.add(range);
@@ -117,6 +117,11 @@ public final class TransactionStates {
             }
         }
         return first;
+    }
+
+    /** Forgets an open transaction without an outcome. */
+    public synchronized void forget(TransactionId id) {
+        open.remove(id);
     }
 
     public synchronized Optional<UndecidedShare> find(TransactionId id) {

@@ -5,22 +5,28 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
+import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.UserChange;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
+import java.util.stream.Stream;
 
 /** Decision on a change of rules, quotas and users. */
 final class AccessDecision {
     private AccessDecision() {}
 
     static Decision decide(Draft draft, AccessChange change) {
-        int level = change.hasUsersOrAcls() ? FeatureLevel.USERS : FeatureLevel.ACCESS;
+        boolean isNew =
+                change.hasUsersOrAcls()
+                        || Stream.concat(change.added().stream(), change.removed().stream())
+                                .anyMatch(AccessRule::isOfStagedWriters);
+        int level = isNew ? FeatureLevel.USERS : FeatureLevel.ACCESS;
         if (!draft.supports(level)) {
             return draft.refuse(
                     LogFailure.of(
                                     LogError.FEATURE_LEVEL_TOO_LOW,
-                                    (change.hasUsersOrAcls()
-                                                    ? "users and Kafka's ACLs"
+                                    (isNew
+                                                    ? "users, Kafka's ACLs and rules for 'write group'"
                                                     : "rules and quotas")
                                             + " need a newer feature level: upgrade all nodes, then run 'taffrail cluster finalize'")
                             .with("required", level));

@@ -116,7 +116,11 @@ final class BackupDecision {
                 .<BackupChange>map(
                         origin ->
                                 new BackupChange.Origin(
-                                        origin.point(), false, origin.createdMs(), true))
+                                        origin.point(),
+                                        origin.firstProducerId(),
+                                        false,
+                                        origin.createdMs(),
+                                        true))
                 .toList();
     }
 }

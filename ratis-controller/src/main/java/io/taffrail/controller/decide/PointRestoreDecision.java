@@ -67,6 +67,7 @@ final class PointRestoreDecision {
             draft.add(
                     new Origin(
                             request.point(),
+                            backups(draft).firstProducerId(),
                             request.mode() == Mode.REHEARSAL,
                             OptionalLong.of(draft.timeMs()),
                             false));
@@ -147,6 +148,7 @@ final class PointRestoreDecision {
         draft.add(
                 new Origin(
                         request.point(),
+                        draft.ledger().nextProducerId(),
                         request.mode() == Mode.REHEARSAL,
                         OptionalLong.empty(),
                         false));

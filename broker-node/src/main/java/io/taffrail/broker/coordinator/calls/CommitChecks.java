@@ -3,6 +3,7 @@ package io.taffrail.broker.coordinator.calls;
 
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
+import io.taffrail.api.v1.StagedPartition;
 import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.LogViews;
@@ -15,6 +16,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
@@ -55,6 +57,41 @@ final class CommitChecks {
 
     CompletableFuture<List<Checked>> check(CommitRequest request) {
         return check(request.getPositionsList(), GroupRules.isVerbatim(request, cluster.image()));
+    }
+
+    boolean allowsStagedWriters() {
+        return cluster.image().featureLevel() >= FeatureLevel.STAGED_WRITERS;
+    }
+
+    /** Completes with the ids of partitions, or fails if one does not exist. */
+    CompletableFuture<List<PartitionId>> partitions(List<StagedPartition> named) {
+        List<PartitionId> known = known(named);
+        return known.size() == named.size()
+                ? CompletableFuture.completedFuture(known)
+                : cluster.confirmed(CONFIRMATION)
+                        .thenCompose(
+                                confirmed ->
+                                        known(named).size() == named.size()
+                                                ? CompletableFuture.completedFuture(known(named))
+                                                : CoordinatorAnswers.fail(
+                                                        LogFailure.of(
+                                                                confirmed.isPresent()
+                                                                        ? LogError.UNKNOWN_TOPIC
+                                                                        : LogError.LEADER_UNKNOWN,
+                                                                "a topic or partition of the transaction does not exist")));
+    }
+
+    private List<PartitionId> known(List<StagedPartition> named) {
+        MetadataImage image = cluster.image();
+        return named.stream()
+                .flatMap(
+                        each ->
+                                image
+                                        .topic(each.getTopic())
+                                        .flatMap(topic -> topic.partition(each.getPartition()))
+                                        .stream())
+                .map(entry -> new PartitionId(entry.topicId(), entry.partition()))
+                .toList();
     }
 
     private CompletableFuture<List<Checked>> check(

@@ -12,6 +12,8 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DeleteGroupResponse;
+import io.taffrail.api.v1.DescribeGroupRequest;
+import io.taffrail.api.v1.DescribeGroupResponse;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
@@ -24,15 +26,16 @@ import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Progress;
 import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.group.StageEvent;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.access.NamePattern;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /**
  * Answers of a coordinator on this broker to single requests, which come from this broker or from
@@ -66,18 +69,8 @@ final class CoordinatorAnswers {
                             .thenCompose(state -> list(state, request))
                             .thenApply(answer -> response.setList(answer).build());
             case DESCRIBE ->
-                    coordinator
-                            .read(
-                                    state -> {
-                                        coordinator
-                                                .refusalOfName(request.getDescribe().getGroupId())
-                                                .ifPresent(
-                                                        why -> {
-                                                            throw StatusTranslator.toException(why);
-                                                        });
-                                        return GroupDescriptions.describe(
-                                                state, request.getDescribe(), visible(request));
-                                    })
+                    confirmed(coordinator, request.getDescribe())
+                            .thenCompose(newest -> describe(coordinator, request))
                             .thenApply(answer -> response.setDescribe(answer).build());
             case SET_POSITIONS ->
                     reset(coordinator, request.getSetPositions())
@@ -116,6 +109,34 @@ final class CoordinatorAnswers {
         };
     }
 
+    /**
+     * A deposed coordinator could miss pending positions, and the next owner would repeat their
+     * input (K8).
+     */
+    private CompletableFuture<?> confirmed(
+            GroupCoordinator coordinator, DescribeGroupRequest request) {
+        return request.getConfirmed() && checks.allowsStagedWriters()
+                ? coordinator
+                        .ask(new StageEvent.Confirm(request.getGroupId()))
+                        .thenCompose(CoordinatorAnswers::orFail)
+                : CompletableFuture.completedFuture(null);
+    }
+
+    private static CompletableFuture<DescribeGroupResponse> describe(
+            GroupCoordinator coordinator, AskCoordinatorRequest request) {
+        return coordinator.read(
+                state -> {
+                    coordinator
+                            .refusalOfName(request.getDescribe().getGroupId())
+                            .ifPresent(
+                                    why -> {
+                                        throw StatusTranslator.toException(why);
+                                    });
+                    return GroupDescriptions.describe(
+                            state, request.getDescribe(), visible(request));
+                });
+    }
+
     private CompletableFuture<ListGroupsResponse> list(
             CoordinatorState state, AskCoordinatorRequest request) {
         ListGroupsResponse groups =
@@ -152,17 +173,11 @@ final class CoordinatorAnswers {
             CommitRequest request,
             List<Checked> checked,
             Optional<String> principal) {
-        List<Progress> positions = new ArrayList<>();
-        for (Checked each : checked) {
-            if (each instanceof Checked.Passed passed) {
-                positions.add(passed.progress());
-            }
-        }
         return coordinator
                 .ask(
                         new Event.Commit(
                                 request.getGroupId(),
-                                positions,
+                                passed(checked),
                                 principal,
                                 request.getAllowRewind(),
                                 request.getLease()))
@@ -170,7 +185,17 @@ final class CoordinatorAnswers {
                 .thenApply(reply -> response(checked, (Reply.Committed) reply));
     }
 
-    private static CommitResponse response(List<Checked> checked, Reply.Committed reply) {
+    static List<Progress> passed(List<Checked> checked) {
+        return checked.stream()
+                .flatMap(
+                        each ->
+                                each instanceof Checked.Passed passed
+                                        ? Stream.of(passed.progress())
+                                        : Stream.empty())
+                .toList();
+    }
+
+    static CommitResponse response(List<Checked> checked, Reply.Committed reply) {
         var decided = reply.results().iterator();
         CommitResponse.Builder response = CommitResponse.newBuilder();
         for (Checked each : checked) {

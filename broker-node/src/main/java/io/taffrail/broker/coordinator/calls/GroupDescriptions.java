@@ -21,6 +21,7 @@ import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.LeaseReport;
 import io.taffrail.broker.group.Member;
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.group.Progress;
 import io.taffrail.broker.group.Roster;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -192,6 +193,19 @@ final class GroupDescriptions {
             state.roster(groupId).all().forEach(member -> response.addMembers(toProto(member)));
             reported(state, groupId).forEach(member -> response.addMembers(toProto(member)));
             response.addAllMissingTopics(missingTopics(state, groupId, visibleTopics));
+            state.table().pending().of(groupId).values().stream()
+                    .flatMap(pending -> pending.positions().stream())
+                    .map(Progress::partition)
+                    .distinct()
+                    .filter(
+                            partition ->
+                                    NamePattern.anyMatches(
+                                            visibleTopics, topicName(state, partition)))
+                    .forEach(
+                            partition ->
+                                    response.addPendingBuilder()
+                                            .setTopic(topicName(state, partition))
+                                            .setPartition(partition.partition()));
         }
         Map<PartitionId, String> owners = reportedOwners(state, groupId);
         TreeMap<String, PartitionId> partitions = new TreeMap<>();

@@ -3,6 +3,8 @@ package io.taffrail.broker.coordinator.calls;
 
 import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.ListOffsetsResponse;
@@ -34,6 +36,7 @@ import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -108,6 +111,7 @@ public final class GroupService {
                                 offsets,
                                 views,
                                 new ShareLeaders(cluster, partitions, environment.forwarding()),
+                                this::askAboutWriter,
                                 counts,
                                 memory,
                                 GroupTimeouts.DEFAULT,
@@ -186,5 +190,10 @@ public final class GroupService {
         return List.of(
                 MethodDefinitions.service(GroupServiceGrpc.getServiceDescriptor(), all),
                 internal.service());
+    }
+
+    private CompletableFuture<WriterResponse> askAboutWriter(
+            int partition, WriterRequest request, Optional<String> principal) {
+        return router.ask(partition, request, principal);
     }
 }

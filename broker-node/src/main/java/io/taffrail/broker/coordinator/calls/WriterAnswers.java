@@ -16,6 +16,7 @@ import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.broker.coordinator.GroupCoordinator;
 import io.taffrail.broker.coordinator.WriterLists;
 import io.taffrail.broker.coordinator.calls.CommitChecks.Checked;
+import io.taffrail.broker.group.CoordinatorState;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.Move;
 import io.taffrail.broker.group.Reply;
@@ -25,6 +26,7 @@ import io.taffrail.broker.group.WriterTable;
 import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.share.ShareTranslator;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -45,13 +47,15 @@ final class WriterAnswers {
 
     CompletableFuture<WriterResponse> answer(WriterRequest request, Optional<String> principal) {
         Writer writer = request.getWriter();
+        StagedAnswers staged = new StagedAnswers(coordinator, checks, writer);
         return switch (request.getRequestCase()) {
             case OPEN ->
                     open(
                             new Event.OpenWriter(
                                     writer.getProducerId(),
                                     terms(request.getOpen(), principal),
-                                    request.getMayAlter()));
+                                    request.getMayAlter(),
+                                    request.getOpen().getStaged()));
             case DECIDE ->
                     checks.check(request.getDecide().getPositionsList())
                             .thenCompose(
@@ -74,14 +78,16 @@ final class WriterAnswers {
                                             .map(WriterAnswers::question)
                                             .toList()));
             case DESCRIBE ->
-                    coordinator.read(
-                            state ->
-                                    describe(
-                                            state.table().writers(),
-                                            request.getDescribe().getGroupId()));
+                    coordinator.read(state -> describe(state, request.getDescribe().getGroupId()));
             case GROUPS_OF ->
                     coordinator.read(
                             state -> groupsOf(state.table().writers(), request.getGroupsOf()));
+            case ADD -> staged.add(request.getAdd());
+            case END -> staged.end(request.getEnd());
+            case STAGE -> staged.stage(request.getStage());
+            case REPORT_GROUP -> staged.report(request.getReportGroup());
+            case MARK_GROUP -> staged.mark(request.getMarkGroup());
+            case RESOLVE_GROUP -> staged.resolve(request.getResolveGroup());
             case REQUEST_NOT_SET ->
                     CoordinatorAnswers.fail(
                             LogFailure.invalidArgument(
@@ -95,7 +101,7 @@ final class WriterAnswers {
      */
     private CompletableFuture<WriterResponse> open(Event.OpenWriter event) {
         WriterTerms terms = event.terms();
-        if (terms.name().isEmpty() || terms.replaces() != 0) {
+        if (terms.name().isEmpty() || (terms.replaces() != 0 && !event.isStaged())) {
             return ask(event);
         }
         return ask(event)
@@ -117,6 +123,8 @@ final class WriterAnswers {
         WriterResponse.Builder response = WriterResponse.newBuilder();
         if (reply instanceof Reply.Closed closed) {
             response.setCommittedCount(closed.committedCount());
+        } else if (reply instanceof Reply.Succeeded) {
+            response.setNameWasHeld(true);
         } else if (reply instanceof Reply.OpenedBefore opened) {
             response.setOpenedBefore(opened.writerId());
         } else if (reply instanceof Reply.Resolved resolved) {
@@ -192,17 +200,24 @@ final class WriterAnswers {
                 .orElseGet(() -> LogFailure.invalidArgument("records", status.getMessage()));
     }
 
-    private static WriterResponse describe(WriterTable writers, String groupId) {
+    private static WriterResponse describe(CoordinatorState state, String groupId) {
+        WriterTable writers = state.table().writers();
+        Optional<MetadataImage> image =
+                Optional.of(state.metadata()).filter(any -> !groupId.isEmpty());
         Set<Long> ids = groupId.isEmpty() ? writers.all().keySet() : writers.ofGroup(groupId);
         DescribeWritersResponse described =
                 WriterLists.of(
-                        ids.stream().map(id -> describe(id, writers.find(id).orElseThrow())),
-                        false);
+                        ids.stream()
+                                .map(id -> describe(id, writers.find(id).orElseThrow(), image)));
         return WriterResponse.newBuilder().setDescribed(described).build();
     }
 
-    private static WriterDescription describe(long id, WriterEntry writer) {
-        return WriterDescription.newBuilder()
+    private static WriterDescription describe(
+            long id, WriterEntry writer, Optional<MetadataImage> image) {
+        WriterDescription.Builder description = WriterDescription.newBuilder();
+        writer.stage()
+                .ifPresent(stage -> description.setStaged(StagedAnswers.describe(stage, image)));
+        return description
                 .setWriter(identity(id, writer))
                 .setName(writer.terms().name())
                 .setMemberId(writer.terms().memberId())
@@ -210,7 +225,9 @@ final class WriterAnswers {
                 .setCommittedCount(writer.committedCount())
                 .setClosedCause(writer.closedCause().orElse(""))
                 .setUsedTimeMs(writer.usedTimeMs())
-                .setUnmarkedCount(writer.unmarked().size())
+                .setUnmarkedCount(
+                        writer.unmarked().size()
+                                + writer.stage().map(stage -> stage.owed().size()).orElse(0))
                 .build();
     }
 

@@ -4,6 +4,7 @@ package io.taffrail.broker.replication.api;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.ReportedShare;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -28,4 +29,11 @@ public interface LeaderShares {
      * RefusedException}.
      */
     CompletableFuture<Void> mark(TransactionId id, ConfirmedShare share, Duration timeout);
+
+    /** Returns the open share of a staged writer, as this leader sees it (K4). */
+    ReportedShare report(long writerId);
+
+    /** Like {@link #mark}, for the share that a leader of this epoch has reported. */
+    CompletableFuture<Void> end(
+            long writerId, ReportedShare share, boolean commits, Duration timeout);
 }

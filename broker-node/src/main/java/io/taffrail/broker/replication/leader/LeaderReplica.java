@@ -8,6 +8,7 @@ import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.api.ReplicationSource;
@@ -61,7 +62,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     private final LogQueues queues;
     private final LeaderProgress progress;
     private final PendingAppends appends;
-    private final LeaderShares shares;
+    private final ReplicaShares shares;
     private final LogStartMoves logStarts;
     private final LeaderFollowers followers;
     private final ContradictionWatch contradictions;
@@ -78,6 +79,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
             PartitionLog log,
             PartitionEntry partition,
             int partitionCount,
+            DoubtfulShares doubtful,
             ClusterMembers members,
             Supplier<Optional<PartitionTier>> tier,
             Consumer<LeaderReplica> onBusy) {
@@ -120,8 +122,9 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
                         environment.memory().maxDecompressedBytes(),
                         queues.writes(),
                         followers::tell);
-        shares = new ReplicaShares(log, appends, this::wake);
+        shares = new ReplicaShares(log, epoch.number(), doubtful, appends, this::wake);
         appends.onDurable(log.durableEndOffset());
+        shares.abortDoubtful();
     }
 
     @Override

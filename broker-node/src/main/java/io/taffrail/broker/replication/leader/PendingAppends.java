@@ -6,10 +6,8 @@ import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.Acks;
 import io.taffrail.model.Clock;
-import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
@@ -85,14 +83,12 @@ final class PendingAppends {
         return unwritten.add(() -> write(checked, acks, deadlineNanos), deadlineNanos, wanted);
     }
 
-    /** Appends a marker, which is acknowledged once it is committed. */
+    /** Appends a marker. */
     CompletableFuture<AppendTicket> submitMarker(
-            TransactionId id, ConfirmedShare share, Duration timeout) {
+            PartitionLog.CheckedAppend marker, Acks acks, Duration timeout) {
         long deadlineNanos = clock.nanoTime() + timeout.toNanos();
-        PartitionLog.CheckedAppend marker =
-                () -> List.of(log.appendMarker(id, share, epoch.number()));
-        return unwritten.add(
-                () -> write(marker, Acks.ALL, deadlineNanos), deadlineNanos, () -> true);
+
+        return unwritten.add(() -> write(marker, acks, deadlineNanos), deadlineNanos, () -> true);
     }
 
     /**

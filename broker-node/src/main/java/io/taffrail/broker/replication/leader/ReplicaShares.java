@@ -6,10 +6,13 @@ import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.model.Acks;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.ReportedShare;
+import io.taffrail.model.batch.Markers;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,14 +20,25 @@ import java.util.concurrent.CompletableFuture;
 
 /** Shares of transactions under one leadership of a replica. */
 final class ReplicaShares implements LeaderShares {
+    private static final Duration ANY_TIME = Duration.ofDays(1);
+
     private final PartitionLog log;
+    private final int leaderEpoch;
+    private final DoubtfulShares doubtful;
     private final PendingAppends appends;
     private final Runnable onWaiting;
 
     /**
      * @param onWaiting called after a request with a deadline was added
      */
-    ReplicaShares(PartitionLog log, PendingAppends appends, Runnable onWaiting) {
+    ReplicaShares(
+            PartitionLog log,
+            int leaderEpoch,
+            DoubtfulShares doubtful,
+            PendingAppends appends,
+            Runnable onWaiting) {
+        this.doubtful = doubtful;
+        this.leaderEpoch = leaderEpoch;
         this.log = log;
         this.appends = appends;
         this.onWaiting = onWaiting;
@@ -62,7 +76,70 @@ final class ReplicaShares implements LeaderShares {
 
     @Override
     public CompletableFuture<Void> mark(TransactionId id, ConfirmedShare share, Duration timeout) {
-        CompletableFuture<AppendTicket> written = appends.submitMarker(id, share, timeout);
+        return append(() -> List.of(log.appendMarker(id, share, leaderEpoch)), timeout);
+    }
+
+    @Override
+    public ReportedShare report(long writerId) {
+        return new ReportedShare(
+                leaderEpoch,
+                find(new TransactionId(writerId, Markers.STAGED)).stream()
+                        .mapToLong(UndecidedShare::firstOffset)
+                        .findAny());
+    }
+
+    @Override
+    public CompletableFuture<Void> end(
+            long writerId, ReportedShare share, boolean commits, Duration timeout) {
+        Optional<LogFailure> refusal = share.refusalIn(leaderEpoch);
+        return refusal.isPresent()
+                ? refused(refusal.get())
+                : append(
+                        () ->
+                                List.of(
+                                        log.appendStagedMarker(
+                                                writerId,
+                                                share.first(),
+                                                commits
+                                                        && share.first().stream()
+                                                                .noneMatch(
+                                                                        first ->
+                                                                                mayLackMarker(
+                                                                                        writerId,
+                                                                                        first)),
+                                                leaderEpoch)),
+                        timeout);
+    }
+
+    /**
+     * Aborts the staged shares that began before a possible loss. A lost marker would let the
+     * writer's next transaction decide them (K11). Called before any other append.
+     */
+    void abortDoubtful() {
+        for (UndecidedShare share : open()) {
+            if (share.number() == Markers.STAGED
+                    && mayLackMarker(share.id().writerId(), share.firstOffset())) {
+                // Such a leader is alone at first, so the marker must not wait for replicas.
+                var unused =
+                        appends.submitMarker(
+                                () ->
+                                        List.of(
+                                                log.appendMarker(
+                                                        share.id(),
+                                                        ConfirmedShare.NONE,
+                                                        leaderEpoch)),
+                                Acks.LEADER,
+                                ANY_TIME);
+            }
+        }
+    }
+
+    private boolean mayLackMarker(long writerId, long firstOffset) {
+        return doubtful.contain(writerId, log.epochOf(firstOffset).orElse(0));
+    }
+
+    private CompletableFuture<Void> append(PartitionLog.CheckedAppend marker, Duration timeout) {
+        CompletableFuture<AppendTicket> written = appends.submitMarker(marker, Acks.ALL, timeout);
         onWaiting.run();
         return written.thenCompose(
                 ticket ->

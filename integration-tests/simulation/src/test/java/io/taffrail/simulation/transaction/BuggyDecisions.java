@@ -79,6 +79,7 @@ final class BuggyDecisions {
                                                 Optional.empty(),
                                                 writer.usedTimeMs(),
                                                 writer.unmarked(),
+                                                Optional.empty(),
                                                 writer.unknown()));
         return with(
                 state,

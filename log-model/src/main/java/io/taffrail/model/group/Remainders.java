@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.group;
+package io.taffrail.model.group;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.group;
+package io.taffrail.model.group;
 
-import io.taffrail.broker.group.Terms.Assignor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -20,16 +19,16 @@ import java.util.TreeSet;
  * over its readers, because one topic may have most of the records. {@link Remainders} then levels
  * the members' totals.
  */
-final class Balance {
+public final class Balance {
     /**
      * Partition to assign.
      *
      * @param holder member that has it now and may keep it
      */
-    record Item(PartitionId partition, String topic, Optional<String> holder) {}
+    public record Item<P>(P partition, String topic, int number, Optional<String> holder) {}
 
     /** Partitions that must have the same owner. With {@link Assignor#UNIFORM} it is just one. */
-    private record Unit(List<Item> items) {
+    private record Unit<P>(List<Item<P>> items) {
         Optional<String> holder() {
             return items.stream()
                     .map(Item::holder)
@@ -40,7 +39,7 @@ final class Balance {
     }
 
     /** Units of which no reader gets two more than another. */
-    private record Pool(List<String> readers, List<Unit> units) {
+    private record Pool<P>(List<String> readers, List<Unit<P>> units) {
         Map<String, Integer> held() {
             Map<String, Integer> held = new HashMap<>();
             units.forEach(unit -> unit.holder().ifPresent(id -> held.merge(id, 1, Integer::sum)));
@@ -55,27 +54,28 @@ final class Balance {
      *
      * @param readers topics that each member reads
      */
-    static Map<PartitionId, String> of(
-            Map<String, SortedSet<String>> readers, List<Item> items, Assignor assignor) {
-        List<Pool> topics = topics(readers, items);
-        List<Pool> pools = assignor == Assignor.RANGE ? joined(topics) : topics;
+    public static <P> Map<P, String> of(
+            Map<String, SortedSet<String>> readers, List<Item<P>> items, Assignor assignor) {
+        List<Pool<P>> topics = topics(readers, items);
+        List<Pool<P>> pools = assignor == Assignor.RANGE ? joined(topics) : topics;
         Remainders remainders = new Remainders();
         pools.forEach(pool -> remainders.add(pool.readers(), pool.units().size(), pool.held()));
         remainders.level();
-        Map<PartitionId, String> target = new HashMap<>();
+        Map<P, String> target = new HashMap<>();
         for (int i = 0; i < pools.size(); i++) {
             assign(pools.get(i), remainders.quotas(i), target);
         }
         return target;
     }
 
-    private static List<Pool> topics(Map<String, SortedSet<String>> readers, List<Item> items) {
-        Map<String, Pool> pools = new LinkedHashMap<>();
-        for (Item item : items) {
+    private static <P> List<Pool<P>> topics(
+            Map<String, SortedSet<String>> readers, List<Item<P>> items) {
+        Map<String, Pool<P>> pools = new LinkedHashMap<>();
+        for (Item<P> item : items) {
             pools.computeIfAbsent(
-                            item.topic(), none -> new Pool(new ArrayList<>(), new ArrayList<>()))
+                            item.topic(), none -> new Pool<>(new ArrayList<>(), new ArrayList<>()))
                     .units()
-                    .add(new Unit(List.of(item)));
+                    .add(new Unit<>(List.of(item)));
         }
         for (var reader : readers.entrySet()) {
             for (String topic : reader.getValue()) {
@@ -88,20 +88,19 @@ final class Balance {
     }
 
     /** Joins the partitions of the same number, in topics that have the same readers. */
-    private static List<Pool> joined(List<Pool> topics) {
-        Map<List<String>, Map<Integer, Unit>> byReaders = new LinkedHashMap<>();
-        for (Pool topic : topics) {
-            Map<Integer, Unit> byNumber =
+    private static <P> List<Pool<P>> joined(List<Pool<P>> topics) {
+        Map<List<String>, Map<Integer, Unit<P>>> byReaders = new LinkedHashMap<>();
+        for (Pool<P> topic : topics) {
+            Map<Integer, Unit<P>> byNumber =
                     byReaders.computeIfAbsent(topic.readers(), none -> new TreeMap<>());
-            for (Unit unit : topic.units()) {
-                Item item = unit.items().get(0);
-                byNumber.computeIfAbsent(
-                                item.partition().partition(), none -> new Unit(new ArrayList<>()))
+            for (Unit<P> unit : topic.units()) {
+                Item<P> item = unit.items().get(0);
+                byNumber.computeIfAbsent(item.number(), none -> new Unit<>(new ArrayList<>()))
                         .items()
                         .add(item);
             }
         }
-        List<Pool> pools = new ArrayList<>();
+        List<Pool<P>> pools = new ArrayList<>();
         byReaders.forEach(
                 (readers, units) -> pools.addAll(split(readers, List.copyOf(units.values()))));
         return pools;
@@ -112,7 +111,7 @@ final class Balance {
      * and 12 partitions, the pools are 0-2, 3-5 and 6-11. The small topic ends in a pool that has
      * one unit for each reader, and the pools before it leave no remainder.
      */
-    private static List<Pool> split(List<String> readers, List<Unit> units) {
+    private static <P> List<Pool<P>> split(List<String> readers, List<Unit<P>> units) {
         int round = readers.size();
         NavigableSet<Integer> ends = new TreeSet<>(List.of(0, units.size()));
         for (int i = 1; i < units.size(); i++) {
@@ -123,22 +122,22 @@ final class Balance {
         }
         return ends.stream()
                 .skip(1)
-                .map(end -> new Pool(readers, units.subList(ends.lower(end), end)))
+                .map(end -> new Pool<>(readers, units.subList(ends.lower(end), end)))
                 .toList();
     }
 
     /** Lets holders keep units up to their quotas, and deals out the others in turn. */
-    private static void assign(
-            Pool pool, Map<String, Integer> quotas, Map<PartitionId, String> target) {
-        List<Unit> free = new ArrayList<>();
-        for (Unit unit : pool.units()) {
+    private static <P> void assign(
+            Pool<P> pool, Map<String, Integer> quotas, Map<P, String> target) {
+        List<Unit<P>> free = new ArrayList<>();
+        for (Unit<P> unit : pool.units()) {
             unit.holder()
                     .filter(quotas::containsKey)
                     .ifPresentOrElse(
                             holder -> give(unit, holder, quotas, target), () -> free.add(unit));
         }
         Deque<String> turns = new ArrayDeque<>(quotas.keySet());
-        for (Unit unit : free) {
+        for (Unit<P> unit : free) {
             String memberId = turns.remove();
             give(unit, memberId, quotas, target);
             if (quotas.containsKey(memberId)) {
@@ -147,11 +146,8 @@ final class Balance {
         }
     }
 
-    private static void give(
-            Unit unit,
-            String memberId,
-            Map<String, Integer> quotas,
-            Map<PartitionId, String> target) {
+    private static <P> void give(
+            Unit<P> unit, String memberId, Map<String, Integer> quotas, Map<P, String> target) {
         unit.items().forEach(item -> target.put(item.partition(), memberId));
         quotas.compute(memberId, (same, left) -> left > 1 ? left - 1 : null);
     }

@@ -1,0 +1,183 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.group;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.TransactionLimits;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Decisions about positions that wait for the transactions of staged writers (K8, K9). */
+final class PendingPositions {
+    /** Estimate of the encoded size of a position without its metadata. */
+    private static final int ENCODED_BYTES = 100;
+
+    private PendingPositions() {}
+
+    static Reply decide(Draft draft, StageEvent.OfGroup event) {
+        if (event instanceof StageEvent.Positions positions) {
+            return stage(draft, positions);
+        }
+        if (event instanceof StageEvent.Marker marker) {
+            return mark(draft, marker);
+        }
+        delete(draft, event.groupId(), event.writerId());
+        return new Reply.Done();
+    }
+
+    /**
+     * Lets a later commit or deletion of a position win over the transactions that are about to
+     * move it, as in Kafka.
+     */
+    static void overtake(Draft draft, String groupId, PartitionId partition) {
+        draft.table()
+                .pending()
+                .of(groupId)
+                .forEach(
+                        (writerId, pending) -> {
+                            List<Progress> left =
+                                    pending.positions().stream()
+                                            .filter(each -> !each.partition().equals(partition))
+                                            .toList();
+                            if (left.size() < pending.positions().size()) {
+                                draft.write(
+                                        new GroupRecord.OfPending(
+                                                groupId,
+                                                writerId,
+                                                Optional.of(new Pending(pending.grant(), left))));
+                            }
+                        });
+    }
+
+    /**
+     * Writes a record even if there is none to delete. No writer has the id 0, and one key serves
+     * all groups for it.
+     */
+    private static void delete(Draft draft, String groupId, long writerId) {
+        draft.write(
+                new GroupRecord.OfPending(
+                        writerId == 0 ? "-" : groupId, writerId, Optional.empty()));
+    }
+
+    private static Reply stage(Draft draft, StageEvent.Positions event) {
+        String groupId = event.groupId();
+        Optional<Pending> before = draft.table().pending().find(groupId, event.writerId());
+        Map<PartitionId, Progress> merged = new TreeMap<>();
+        Stream.concat(
+                        before.stream().flatMap(pending -> pending.positions().stream()),
+                        event.positions().stream())
+                .forEach(
+                        each ->
+                                merged.put(
+                                        each.partition(),
+                                        new Progress(
+                                                "",
+                                                each.partition(),
+                                                0,
+                                                each.position(),
+                                                each.metadata(),
+                                                each.verbatim())));
+        List<Progress> positions = List.copyOf(merged.values());
+        long growth =
+                Sizes.ofPending(groupId, positions)
+                        - before.map(pending -> Sizes.ofPending(groupId, pending.positions()))
+                                .orElse(0L);
+        Optional<LogFailure> refusal =
+                Coordinator.unusable(draft, groupId)
+                        .or(() -> Leases.refusalOfChange(draft, groupId, event.lease()))
+                        .or(() -> refusalOfMembers(draft, groupId))
+                        .or(() -> refusalOfSize(positions))
+                        .or(() -> Growth.ofStored(draft, groupId, growth));
+        if (refusal.isPresent()) {
+            return new Reply.Refused(refusal.get());
+        }
+        if (!event.positions().isEmpty()) {
+            draft.create(groupId, OptionalLong.of(draft.now().wallMs()));
+            draft.write(
+                    new GroupRecord.OfPending(
+                            groupId,
+                            event.writerId(),
+                            Optional.of(
+                                    new Pending(
+                                            before.map(Pending::grant).orElseGet(draft::nextGrant),
+                                            positions))));
+        }
+        return new Reply.Committed(Collections.nCopies(event.positions().size(), Optional.empty()));
+    }
+
+    private static Optional<LogFailure> refusalOfMembers(Draft draft, String groupId) {
+        return draft.roster(groupId).members().isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                LogError.WRONG_GROUP_KIND,
+                                "group %s has members on Join or Consume: stop them first"
+                                        .formatted(groupId)));
+    }
+
+    private static Optional<LogFailure> refusalOfSize(List<Progress> positions) {
+        if (positions.size() > TransactionLimits.MAX_POSITIONS) {
+            return Optional.of(
+                    TransactionLimits.exceeded(
+                            TransactionLimits.MAX_POSITIONS, "positions of a group"));
+        }
+        return positions.stream()
+                                .mapToLong(
+                                        each ->
+                                                ENCODED_BYTES
+                                                        + each.metadata()
+                                                                .getBytes(StandardCharsets.UTF_8)
+                                                                .length)
+                                .sum()
+                        > TransactionLimits.MAX_POSITION_BYTES
+                ? Optional.of(
+                        TransactionLimits.exceeded(
+                                TransactionLimits.MAX_POSITION_BYTES, "bytes of positions"))
+                : Optional.empty();
+    }
+
+    /**
+     * Deletes the pending positions last, so that a marker whose records were written only in part
+     * can be repeated.
+     */
+    private static Reply mark(Draft draft, StageEvent.Marker event) {
+        Optional<LogFailure> refusal = event.share().refusalIn(draft.leaderEpoch());
+        if (refusal.isPresent()) {
+            return new Reply.Refused(refusal.get());
+        }
+        Optional<Pending> reported =
+                draft.table()
+                        .pending()
+                        .find(event.groupId(), event.writerId())
+                        .filter(
+                                pending ->
+                                        event.share()
+                                                .first()
+                                                .equals(OptionalLong.of(pending.grant())));
+        if (event.commits()) {
+            reported.ifPresent(
+                    pending ->
+                            pending.positions()
+                                    .forEach(each -> Commits.apply(draft, event.groupId(), each)));
+        }
+        delete(draft, event.groupId(), reported.isPresent() ? event.writerId() : 0);
+        return new Reply.Done();
+    }
+
+    /** Returns a failure with this error if the group has pending positions. */
+    static Optional<LogFailure> refusal(Draft draft, String groupId, LogError error) {
+        return draft.table().pending().of(groupId).isEmpty()
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                error,
+                                "a transaction of a Kafka client is about to move positions of group %s: stop that client, or wait for the transaction's timeout"
+                                        .formatted(groupId)));
+    }
+}

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transaction;
+
+import io.taffrail.api.internal.v1.WriterRequest;
+import io.taffrail.api.internal.v1.WriterResponse;
+import io.taffrail.api.v1.AddToTransactionRequest;
+import io.taffrail.api.v1.AddToTransactionResponse;
+import io.taffrail.api.v1.EndTransactionRequest;
+import io.taffrail.api.v1.EndTransactionResponse;
+import io.taffrail.api.v1.StagePositionsRequest;
+import io.taffrail.api.v1.StagePositionsResponse;
+import io.taffrail.api.v1.Writer;
+import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.WriterAccess;
+import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.LowFeatureLevel;
+import io.taffrail.broker.produce.TransactionWrites;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Methods of TransactionService for staged writers. Thread-safe; they never block. */
+record StagedCalls(TransactionWrites writes, WriterAccess coordinators, ClusterView cluster) {
+    void requireLevel() throws RefusedException {
+        Optional<LogFailure> refusal =
+                LowFeatureLevel.refusal(
+                        cluster.image(),
+                        FeatureLevel.STAGED_WRITERS,
+                        "staged writers and Kafka's transactions");
+        if (refusal.isPresent()) {
+            throw new RefusedException(refusal.get());
+        }
+    }
+
+    private CompletableFuture<WriterResponse> ask(
+            int coordinator, Writer writer, WriterRequest.Builder request) throws RefusedException {
+        requireLevel();
+        writes.requireOwn(writer.getProducerId());
+        return coordinators.ask(coordinator, request.setWriter(writer).build(), Optional.empty());
+    }
+
+    CompletableFuture<AddToTransactionResponse> add(AddToTransactionRequest request)
+            throws RefusedException {
+        TransactionRules.check(request);
+        return ask(
+                        WriterIds.coordinatorOf(request.getWriter().getProducerId()),
+                        request.getWriter(),
+                        WriterRequest.newBuilder().setAdd(request))
+                .thenApply(
+                        added ->
+                                AddToTransactionResponse.newBuilder()
+                                        .setNumber(added.getNumber())
+                                        .build());
+    }
+
+    CompletableFuture<StagePositionsResponse> stage(StagePositionsRequest request)
+            throws RefusedException {
+        TransactionRules.check(request, cluster.image());
+        return ask(
+                        GroupTopic.partitionOf(request.getCommit().getGroupId()),
+                        request.getWriter(),
+                        WriterRequest.newBuilder().setStage(request.getCommit()))
+                .thenApply(
+                        staged ->
+                                StagePositionsResponse.newBuilder()
+                                        .setCommit(staged.getStaged())
+                                        .build());
+    }
+
+    CompletableFuture<EndTransactionResponse> end(EndTransactionRequest request)
+            throws RefusedException {
+        TransactionRules.check(request.getWriter());
+        return ask(
+                        WriterIds.coordinatorOf(request.getWriter().getProducerId()),
+                        request.getWriter(),
+                        WriterRequest.newBuilder().setEnd(request))
+                .thenApply(
+                        ended ->
+                                EndTransactionResponse.newBuilder()
+                                        .setCommitted(ended.getCommitted())
+                                        .build());
+    }
+}

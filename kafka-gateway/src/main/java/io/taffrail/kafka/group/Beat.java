@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import io.taffrail.model.group.Assignor;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Heartbeat of the newer protocol. An empty part has not changed since the member's last one.
+ *
+ * @param epoch the member's, or {@link #JOINS}, {@link #LEAVES} or {@link #PAUSES}
+ * @param owned numbers of the partitions that it reads, by topic id
+ */
+public record Beat(
+        Identity sender,
+        int epoch,
+        String clientId,
+        String address,
+        Optional<String> rack,
+        Optional<Integer> rebalanceTimeoutMs,
+        Optional<List<String>> names,
+        Optional<String> pattern,
+        Optional<Assignor> assignor,
+        Optional<Map<UUID, Set<Integer>>> owned) {
+    public static final int JOINS = 0;
+    public static final int LEAVES = -1;
+
+    /** Epoch of a static member that stops, and means to come back. */
+    public static final int PAUSES = -2;
+
+    /**
+     * Answer to a heartbeat.
+     *
+     * @param assignment empty if the member knows it
+     */
+    public record Answer(
+            Verdict verdict,
+            int epoch,
+            int intervalMs,
+            Optional<Set<Subscription.Partition>> assignment) {
+        public static Answer refusal(Verdict verdict) {
+            return new Answer(verdict, 0, 0, Optional.empty());
+        }
+    }
+
+    /** Returns the member's profile after this heartbeat. */
+    Profile update(Profile last) {
+        Profile before = epoch == JOINS ? Profile.NONE : last;
+        return new Profile(
+                clientId,
+                address,
+                rack.orElse(before.rack()),
+                rebalanceTimeoutMs.orElse(before.rebalanceTimeoutMs()),
+                new Subscription(
+                        names.orElse(before.subscription().names()),
+                        pattern.orElse(before.subscription().pattern())),
+                assignor.or(before::assignor));
+    }
+
+    /** Returns whether all parts are there, as after an error or a lost answer. */
+    boolean isFull() {
+        return rebalanceTimeoutMs.isPresent()
+                && owned.isPresent()
+                && (names.isPresent() || pattern.isPresent());
+    }
+
+    /** Returns whether the member may still read a partition. */
+    boolean mayOwn(Subscription.Partition partition) {
+        return owned.map(
+                        all ->
+                                all.getOrDefault(partition.topicId(), Set.of())
+                                        .contains(partition.number()))
+                .orElse(true);
+    }
+
+    /** Returns whether the member says that it reads no other partitions than these. */
+    boolean ownsOnly(Set<Subscription.Partition> partitions) {
+        return owned.isPresent()
+                && owned.get().values().stream().mapToLong(Set::size).sum()
+                        == partitions.stream().filter(this::mayOwn).count();
+    }
+}

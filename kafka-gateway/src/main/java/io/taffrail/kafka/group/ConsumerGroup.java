@@ -1,0 +1,480 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import io.taffrail.model.group.Assignor;
+import io.taffrail.model.group.Balance;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * Group whose coordinator computes the assignment (KIP-848). For one thread.
+ *
+ * <p>Each change of members or topics begins an epoch with a new target, and each member moves
+ * there in its own time. For example, A has the partitions 0 and 1 in epoch 1, and B joins. B gets
+ * epoch 2 without partitions. A is told to keep only 0, and stays in epoch 1. When its heartbeat
+ * lists only 0, it gets epoch 2, and B's next heartbeat gets partition 1 (N1). A has never stopped
+ * reading 0.
+ */
+public final class ConsumerGroup implements Membership {
+    /** Estimate of the memory of an assigned partition. */
+    public static final long PARTITION_BYTES = 320;
+
+    static final int SESSION_MS = 45_000;
+    static final int INTERVAL_MS = 3_000;
+    static final int MOVING_INTERVAL_MS = 500;
+
+    /** Below the interval, so that a lone member's topics are looked up for each heartbeat (N5). */
+    private static final int TOPICS_FOR_MS = 2_500;
+
+    private record Question(String principal, Subscription subscription) {}
+
+    private record Found(List<Subscription.Topic> topics, long endMs) {}
+
+    private final Map<String, ConsumerMember> members = new LinkedHashMap<>();
+    private final Map<String, ConsumerMember> instances = new HashMap<>();
+    private final Set<Subscription.Partition> held = new HashSet<>();
+    private final Map<Question, Found> recent = new HashMap<>();
+    private int epoch;
+    private int targetEpoch;
+    private long revision;
+
+    /** Returns what a member subscribes to once its heartbeat is accepted. */
+    public Subscription subscriptionOf(Beat beat) {
+        return beat.update(find(beat.sender()).map(ConsumerMember::profile).orElse(Profile.NONE))
+                .subscription();
+    }
+
+    /** Returns the topics that a member with the same rights and subscription has just found. */
+    public Optional<List<Subscription.Topic>> recentTopics(long nowMs, Beat beat) {
+        return Optional.ofNullable(
+                        recent.get(new Question(beat.sender().principal(), subscriptionOf(beat))))
+                .filter(found -> nowMs < found.endMs)
+                .map(Found::topics);
+    }
+
+    /** Returns a member's topics as they were last found, unless it changes its subscription. */
+    public Optional<List<Subscription.Topic>> lastTopics(Beat beat) {
+        return find(beat.sender())
+                .filter(member -> member.profile().subscription().equals(subscriptionOf(beat)))
+                .map(ConsumerMember::topics);
+    }
+
+    /** Returns by how many bytes the group may grow with a heartbeat. */
+    public long growth(Beat beat, List<Subscription.Topic> topics) {
+        if (beat.epoch() < 0 || lastTopics(beat).equals(Optional.of(topics))) {
+            return 0;
+        }
+        long partitions = topics.stream().mapToLong(Subscription.Topic::partitions).sum();
+        return 1_024
+                + beat.clientId().length()
+                + subscriptionOf(beat).bytes()
+                + 128L * topics.size()
+                + PARTITION_BYTES * Math.max(0, partitions - held.size());
+    }
+
+    /**
+     * Lets a member join, stay or leave.
+     *
+     * @param topics those of {@link #subscriptionOf}
+     */
+    public Beat.Answer heartbeat(long nowMs, Beat beat, List<Subscription.Topic> topics) {
+        Verdict verdict = beat.epoch() == Beat.JOINS ? join(beat.sender()) : check(beat);
+        if (verdict != Verdict.NONE) {
+            return Beat.Answer.refusal(verdict);
+        }
+        ConsumerMember member = members.get(beat.sender().memberId());
+        member.sessionEndMs = nowMs + SESSION_MS;
+        if (beat.epoch() < 0) {
+            depart(member, beat.epoch());
+            return new Beat.Answer(Verdict.NONE, beat.epoch(), 0, Optional.empty());
+        }
+        if (member.describe(beat.update(member.profile()), topics)) {
+            beginEpoch();
+        }
+        recent.compute(
+                new Question(beat.sender().principal(), member.profile().subscription()),
+                (same, found) ->
+                        found != null && nowMs < found.endMs
+                                ? found
+                                : new Found(topics, nowMs + TOPICS_FOR_MS));
+        computeTarget();
+        boolean isNews =
+                reconcile(nowMs, member, beat) || beat.epoch() != member.epoch || beat.isFull();
+        return new Beat.Answer(
+                Verdict.NONE,
+                member.epoch,
+                state() == ClassicGroup.State.STABLE ? INTERVAL_MS : MOVING_INTERVAL_MS,
+                Optional.of(member)
+                        .filter(any -> isNews)
+                        .map(any -> new LinkedHashSet<>(member.assigned)));
+    }
+
+    @Override
+    public Optional<String> principalOf(String memberId) {
+        return Optional.ofNullable(members.get(memberId))
+                .map(member -> member.identity.principal());
+    }
+
+    private Optional<ConsumerMember> find(Identity sender) {
+        return Optional.ofNullable(members.get(sender.memberId()))
+                .filter(member -> member.identity.principal().equals(sender.principal()));
+    }
+
+    /** Adds a member, or gives it the place of the static one that it succeeds (N4). */
+    private Verdict join(Identity sender) {
+        ConsumerMember known = members.get(sender.memberId());
+        ConsumerMember instance = sender.instanceId().map(instances::get).orElse(null);
+        if (known != null && !known.identity.equals(sender)) {
+            return Verdict.UNKNOWN_MEMBER_ID;
+        }
+        if (known == null && instance != null) {
+            if (!instance.identity.principal().equals(sender.principal())) {
+                return Verdict.FENCED_INSTANCE_ID;
+            }
+            if (!instance.isPaused()) {
+                return Verdict.UNRELEASED_INSTANCE_ID;
+            }
+            members.remove(instance.id());
+            instance.identity = sender;
+            add(instance);
+        } else if (known == null) {
+            if (members.size() >= ClassicGroup.MAX_MEMBERS) {
+                return Verdict.GROUP_MAX_SIZE_REACHED;
+            }
+            add(new ConsumerMember(sender));
+            beginEpoch();
+        }
+        members.get(sender.memberId()).epoch = Beat.JOINS;
+        revision++;
+        return Verdict.NONE;
+    }
+
+    private void add(ConsumerMember member) {
+        members.put(member.id(), member);
+        member.identity.instanceId().ifPresent(name -> instances.put(name, member));
+    }
+
+    private Verdict check(Identity sender) {
+        Optional<ConsumerMember> instance = sender.instanceId().map(instances::get);
+        if (instance.filter(member -> !member.id().equals(sender.memberId())).isPresent()) {
+            return Verdict.FENCED_INSTANCE_ID;
+        }
+        return find(sender).isEmpty() || (sender.instanceId().isPresent() && instance.isEmpty())
+                ? Verdict.UNKNOWN_MEMBER_ID
+                : Verdict.NONE;
+    }
+
+    /** Accepts the previous epoch from a member that has only lost an answer (N2). */
+    private Verdict check(Beat beat) {
+        Verdict verdict = check(beat.sender());
+        if (verdict != Verdict.NONE || beat.epoch() < 0) {
+            return verdict;
+        }
+        ConsumerMember member = members.get(beat.sender().memberId());
+        return beat.epoch() == member.epoch
+                        || (!member.isPaused()
+                                && beat.epoch() == member.previousEpoch
+                                && beat.ownsOnly(member.held.keySet()))
+                ? Verdict.NONE
+                : Verdict.FENCED_MEMBER_EPOCH;
+    }
+
+    private void depart(ConsumerMember member, int how) {
+        if (how == Beat.PAUSES) {
+            member.epoch = Beat.PAUSES;
+            member.assigned.retainAll(member.target);
+            release(member);
+            revision++;
+        } else {
+            removeIf(member::equals);
+        }
+    }
+
+    private void beginEpoch() {
+        epoch++;
+        revision++;
+    }
+
+    private Assignor assignor() {
+        long votes =
+                members.values().stream()
+                        .flatMap(member -> member.profile().assignor().stream())
+                        .mapToLong(each -> each == Assignor.RANGE ? 1 : -1)
+                        .sum();
+        return votes > 0 ? Assignor.RANGE : Assignor.UNIFORM;
+    }
+
+    /**
+     * Takes the most partitions that any member has found in a topic, because they look at
+     * different times.
+     */
+    private void computeTarget() {
+        if (targetEpoch == epoch) {
+            return;
+        }
+        targetEpoch = epoch;
+        Map<String, SortedSet<String>> readers = new LinkedHashMap<>();
+        Map<UUID, Subscription.Topic> topics = new TreeMap<>();
+        Map<Subscription.Partition, String> holders = new HashMap<>();
+        for (ConsumerMember member : members.values()) {
+            readers.put(
+                    member.id(),
+                    member.topics().stream()
+                            .map(topic -> topic.id().toString())
+                            .collect(Collectors.toCollection(TreeSet::new)));
+            member.topics()
+                    .forEach(
+                            topic ->
+                                    topics.merge(
+                                            topic.id(),
+                                            topic,
+                                            (one, other) ->
+                                                    one.partitions() >= other.partitions()
+                                                            ? one
+                                                            : other));
+            member.target.forEach(partition -> holders.put(partition, member.id()));
+            member.target.clear();
+        }
+        List<Balance.Item<Subscription.Partition>> items = new ArrayList<>();
+        for (Subscription.Topic topic : topics.values()) {
+            String id = topic.id().toString();
+            for (int number = 0; number < topic.partitions(); number++) {
+                Subscription.Partition partition =
+                        new Subscription.Partition(topic.name(), topic.id(), number);
+                items.add(
+                        new Balance.Item<>(
+                                partition,
+                                id,
+                                number,
+                                Optional.ofNullable(holders.get(partition))));
+            }
+        }
+        Map<Subscription.Partition, String> owners = Balance.of(readers, items, assignor());
+        items.forEach(
+                item -> members.get(owners.get(item.partition())).target.add(item.partition()));
+        for (ConsumerMember member : members.values()) {
+            if (member.isPaused() && member.assigned.retainAll(member.target)) {
+                release(member);
+            }
+        }
+    }
+
+    /** Takes a member one step towards its target. Returns whether its assignment has changed. */
+    private boolean reconcile(long nowMs, ConsumerMember member, Beat beat) {
+        if (mayOwnRevoked(member, beat)) {
+            return false;
+        }
+        boolean changes = member.assigned.retainAll(member.target);
+        if (mayOwnRevoked(member, beat)) {
+            member.revocationEndMs = nowMs + member.profile().rebalanceTimeoutMs();
+            revision++;
+            return true;
+        }
+        release(member);
+        if (member.epoch != epoch) {
+            member.previousEpoch = member.epoch;
+            member.epoch = epoch;
+            revision++;
+        }
+        for (Subscription.Partition partition : member.target) {
+            if (held.add(partition)) {
+                member.held.put(partition, epoch);
+                member.assigned.add(partition);
+                changes = true;
+                revision++;
+            }
+        }
+        return changes;
+    }
+
+    private static boolean mayOwnRevoked(ConsumerMember member, Beat beat) {
+        return member.isRevoking()
+                && member.held.keySet().stream()
+                        .anyMatch(
+                                partition ->
+                                        !member.assigned.contains(partition)
+                                                && beat.mayOwn(partition));
+    }
+
+    /** Frees the partitions that are no longer assigned to a member. */
+    private void release(ConsumerMember member) {
+        if (member.isRevoking()) {
+            member.held
+                    .keySet()
+                    .removeIf(
+                            partition ->
+                                    !member.assigned.contains(partition) && held.remove(partition));
+            revision++;
+        }
+    }
+
+    private void removeIf(Predicate<ConsumerMember> condition) {
+        for (ConsumerMember member : members.values().stream().filter(condition).toList()) {
+            members.remove(member.id());
+            member.identity.instanceId().ifPresent(instances::remove);
+            member.assigned.clear();
+            release(member);
+            beginEpoch();
+        }
+    }
+
+    @Override
+    public void tick(long nowMs) {
+        recent.values().removeIf(found -> nowMs >= found.endMs);
+        removeIf(member -> member.isExpired(nowMs));
+    }
+
+    @Override
+    public Verdict leave(long nowMs, Identity sender) {
+        Identity named =
+                sender.memberId().isEmpty()
+                        ? new Identity(
+                                sender.instanceId()
+                                        .map(instances::get)
+                                        .map(ConsumerMember::id)
+                                        .orElse(""),
+                                sender.instanceId(),
+                                sender.principal())
+                        : sender;
+        Verdict verdict = check(named);
+        if (verdict == Verdict.NONE) {
+            removeIf(member -> member.id().equals(named.memberId()));
+        }
+        return verdict;
+    }
+
+    @Override
+    public void dismiss(long nowMs, String principal) {
+        removeIf(member -> member.identity.principal().equals(principal));
+    }
+
+    /** Accepts an older epoch for partitions that the member has held since then (N3). */
+    @Override
+    public Verdict mayCommit(
+            long nowMs, Identity sender, int senderEpoch, Map<String, Set<Integer>> partitions) {
+        Verdict verdict = check(sender);
+        if (verdict != Verdict.NONE) {
+            return verdict;
+        }
+        ConsumerMember member = members.get(sender.memberId());
+        if (member.isPaused() || senderEpoch > member.epoch) {
+            return Verdict.STALE_MEMBER_EPOCH;
+        }
+        long kept =
+                member.held.entrySet().stream()
+                        .filter(
+                                each ->
+                                        each.getValue() <= senderEpoch
+                                                && partitions
+                                                        .getOrDefault(
+                                                                each.getKey().topic(), Set.of())
+                                                        .contains(each.getKey().number()))
+                        .count();
+        return senderEpoch == member.epoch
+                        || kept == partitions.values().stream().mapToLong(Set::size).sum()
+                ? Verdict.NONE
+                : Verdict.STALE_MEMBER_EPOCH;
+    }
+
+    /** Returns whether a member reads positions in its present epoch. */
+    public Verdict mayFetch(Identity sender, int senderEpoch) {
+        return find(sender)
+                .map(
+                        member ->
+                                member.epoch == senderEpoch
+                                        ? Verdict.NONE
+                                        : Verdict.STALE_MEMBER_EPOCH)
+                .orElse(Verdict.UNKNOWN_MEMBER_ID);
+    }
+
+    /** Continues in a new group where another coordinator has stopped. All timeouts begin again. */
+    public void restore(long nowMs, ConsumerGroupView former) {
+        for (ConsumerGroupView.Member each : former.members()) {
+            ConsumerMember member = new ConsumerMember(each.identity());
+            member.describe(each.profile(), each.topics());
+            member.epoch = each.epoch();
+            member.previousEpoch = each.previousEpoch();
+            member.held.putAll(each.held());
+            member.assigned.addAll(each.assigned());
+            member.target.addAll(each.assigned());
+            member.sessionEndMs = nowMs + SESSION_MS;
+            member.revocationEndMs = nowMs + each.profile().rebalanceTimeoutMs();
+            held.addAll(each.held().keySet());
+            add(member);
+        }
+        epoch = former.epoch();
+        targetEpoch = epoch;
+        if (former.state() != ClassicGroup.State.STABLE) {
+            beginEpoch();
+        }
+    }
+
+    @Override
+    public boolean has(Identity sender) {
+        return check(sender) == Verdict.NONE;
+    }
+
+    @Override
+    public long revision() {
+        return revision;
+    }
+
+    @Override
+    public int size() {
+        return members.size();
+    }
+
+    @Override
+    public boolean isUnused() {
+        return members.isEmpty();
+    }
+
+    @Override
+    public ClassicGroup.State state() {
+        if (members.isEmpty()) {
+            return ClassicGroup.State.EMPTY;
+        }
+        return targetEpoch == epoch && members.values().stream().allMatch(this::isAtTarget)
+                ? ClassicGroup.State.STABLE
+                : ClassicGroup.State.PREPARING_REBALANCE;
+    }
+
+    private boolean isAtTarget(ConsumerMember member) {
+        return (member.epoch == epoch || member.isPaused())
+                && !member.isRevoking()
+                && member.assigned.size() == member.target.size();
+    }
+
+    @Override
+    public ConsumerGroupView view() {
+        return new ConsumerGroupView(
+                state(),
+                epoch,
+                assignor(),
+                members.values().stream().map(ConsumerMember::view).toList());
+    }
+
+    @Override
+    public long bytes() {
+        return members.values().stream().mapToLong(ConsumerMember::bytes).sum()
+                + recent.entrySet().stream()
+                        .mapToLong(
+                                each ->
+                                        each.getKey().subscription.bytes()
+                                                + 128L * (1 + each.getValue().topics.size()))
+                        .sum();
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import io.taffrail.model.group.Assignor;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** State of a group of the newer protocol at one moment. */
+public record ConsumerGroupView(
+        ClassicGroup.State state, int epoch, Assignor assignor, List<Member> members)
+        implements Membership.View {
+    /**
+     * State of a member.
+     *
+     * @param held partitions that no other member may get, with the epochs in which this one got
+     *     them
+     * @param assigned those that it may go on reading. It must give up the others
+     */
+    public record Member(
+            Identity identity,
+            Profile profile,
+            List<Subscription.Topic> topics,
+            int epoch,
+            int previousEpoch,
+            Map<Subscription.Partition, Integer> held,
+            Set<Subscription.Partition> assigned,
+            Set<Subscription.Partition> target) {}
+
+    @Override
+    public List<Identity> identities() {
+        return members.stream().map(Member::identity).toList();
+    }
+
+    @Override
+    public int longestSessionMs() {
+        return ConsumerGroup.SESSION_MS;
+    }
+}

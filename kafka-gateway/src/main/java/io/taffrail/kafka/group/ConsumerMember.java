@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+
+/** Member of a {@link ConsumerGroup}. {@link ConsumerGroupView.Member} explains the fields. */
+final class ConsumerMember {
+    final Map<Subscription.Partition, Integer> held = new LinkedHashMap<>();
+    final Set<Subscription.Partition> assigned = new LinkedHashSet<>();
+    final Set<Subscription.Partition> target = new LinkedHashSet<>();
+    Identity identity;
+    int epoch;
+    int previousEpoch;
+    long sessionEndMs;
+    long revocationEndMs;
+    private Profile profile = Profile.NONE;
+    private List<Subscription.Topic> topics = List.of();
+    private long describedBytes;
+
+    ConsumerMember(Identity identity) {
+        this.identity = identity;
+    }
+
+    String id() {
+        return identity.memberId();
+    }
+
+    Profile profile() {
+        return profile;
+    }
+
+    List<Subscription.Topic> topics() {
+        return topics;
+    }
+
+    /** Returns whether anything has changed that a new coordinator must know. */
+    boolean describe(Profile next, List<Subscription.Topic> found) {
+        boolean changes =
+                !next.subscription().equals(profile.subscription())
+                        || !next.assignor().equals(profile.assignor())
+                        || !found.equals(topics);
+        profile = next;
+        topics = found;
+        if (changes) {
+            describedBytes = next.subscription().bytes() + 128L * found.size();
+        }
+        return changes;
+    }
+
+    boolean isPaused() {
+        return epoch == Beat.PAUSES;
+    }
+
+    boolean isRevoking() {
+        return held.size() > assigned.size();
+    }
+
+    boolean isExpired(long nowMs) {
+        return nowMs >= sessionEndMs || (isRevoking() && nowMs >= revocationEndMs);
+    }
+
+    long bytes() {
+        return 1_024
+                + profile.clientId().length()
+                + describedBytes
+                + ConsumerGroup.PARTITION_BYTES / 2 * (held.size() + target.size());
+    }
+
+    ConsumerGroupView.Member view() {
+        return new ConsumerGroupView.Member(
+                identity,
+                profile,
+                topics,
+                epoch,
+                previousEpoch,
+                new LinkedHashMap<>(held),
+                new LinkedHashSet<>(assigned),
+                new LinkedHashSet<>(target));
+    }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import io.taffrail.api.v1.Writer;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.model.LogFailure;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Translator between Kafka's transactional producers and staged writers (K1). Kafka's id is ours
+ * without the sign bit.
+ */
+final class KafkaWriters {
+    private KafkaWriters() {}
+
+    static long toKafka(long writerId) {
+        return writerId & Long.MAX_VALUE;
+    }
+
+    static long fromKafka(long producerId) {
+        return producerId | Long.MIN_VALUE;
+    }
+
+    static Writer of(String transactionalId, long producerId) {
+        return Writer.newBuilder()
+                .setGroupId(transactionalId)
+                .setProducerId(fromKafka(producerId))
+                .build();
+    }
+
+    /**
+     * Returns the error of a request about a transaction. An unknown outcome is one that clients
+     * retry: librdkafka takes REQUEST_TIMED_OUT for a failed commit.
+     *
+     * @param knowsFenced whether the version of the request has PRODUCER_FENCED
+     */
+    static Errors errorOf(LogFailure failure, boolean knowsFenced) {
+        Errors fenced = knowsFenced ? Errors.PRODUCER_FENCED : Errors.INVALID_PRODUCER_EPOCH;
+        return switch (failure.error()) {
+            case PRODUCER_FENCED -> fenced;
+            case TRANSACTION_ABORTED ->
+                    switch (failure.metadata().getOrDefault("cause", "")) {
+                        case "REPLACED" -> fenced;
+                        case "IDLE" -> Errors.INVALID_PRODUCER_ID_MAPPING;
+                        default -> Errors.INVALID_PRODUCER_EPOCH;
+                    };
+            case UNKNOWN_PRODUCER -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            case ACCESS_DENIED -> denial(failure.metadata().getOrDefault("permission", ""));
+            case BAD_CREDENTIALS -> Errors.COORDINATOR_NOT_AVAILABLE;
+            case TRANSACTION_TOO_LARGE -> Errors.POLICY_VIOLATION;
+            case UNKNOWN_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            case INVALID_ARGUMENT ->
+                    switch (failure.field().orElse("")) {
+                        case "timeout_ms" -> Errors.INVALID_TRANSACTION_TIMEOUT;
+                        case "writer.producer_id", "replaces" -> Errors.INVALID_PRODUCER_ID_MAPPING;
+                        case "group_ids" -> Errors.INVALID_GROUP_ID;
+                        default -> Errors.INVALID_REQUEST;
+                    };
+            // Clients retry most other errors forever.
+            case FEATURE_LEVEL_TOO_LOW, NODE_TOO_OLD ->
+                    Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+            default ->
+                    Failures.passes(failure)
+                            ? Errors.COORDINATOR_LOAD_IN_PROGRESS
+                            : Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    private static Errors denial(String permission) {
+        if (permission.startsWith("read group:")) {
+            return Errors.GROUP_AUTHORIZATION_FAILED;
+        }
+        return KafkaErrors.isOnTopic(permission)
+                ? Errors.TOPIC_AUTHORIZATION_FAILED
+                : Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
+    }
+}

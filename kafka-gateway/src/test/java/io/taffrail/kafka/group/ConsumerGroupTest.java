@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ConsumerGroupTest {
+    private static final UUID ID = new UUID(1, 1);
+
+    private final Map<String, Integer> epochs = new TreeMap<>();
+    private final Map<String, Set<Integer>> owned = new TreeMap<>();
+    private ConsumerGroup group = new ConsumerGroup();
+    private int partitions = 2;
+    private long nowMs = -1_000_000; // a monotonic clock may be negative
+
+    /** Members whose names begin with "static" share an instance id. */
+    private static Identity sender(String id) {
+        return new Identity(id, Optional.of("instance").filter(any -> id.startsWith("static")), "");
+    }
+
+    private Beat.Answer send(Identity sender, int epoch, Set<Integer> reads) {
+        Beat beat =
+                new Beat(
+                        sender,
+                        epoch,
+                        "client",
+                        "host:1",
+                        Optional.empty(),
+                        Optional.of(10_000),
+                        Optional.of(List.of("t")),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.of(Map.of(ID, reads)));
+        return group.heartbeat(nowMs, beat, List.of(new Subscription.Topic("t", ID, partitions)));
+    }
+
+    private Beat.Answer lose(String id) {
+        return send(sender(id), epochs.getOrDefault(id, 0), owned.getOrDefault(id, Set.of()));
+    }
+
+    private Verdict beat(String id) {
+        Beat.Answer answer = lose(id);
+        if (answer.verdict() == Verdict.NONE) {
+            epochs.put(id, answer.epoch());
+            owned.put(
+                    id,
+                    answer.assignment().orElseThrow().stream()
+                            .map(Subscription.Partition::number)
+                            .collect(Collectors.toSet()));
+        }
+        return answer.verdict();
+    }
+
+    private void settle() {
+        for (int round = 0; round < 4; round++) {
+            List.copyOf(epochs.keySet())
+                    .forEach(id -> assertThat(beat(id)).isEqualTo(Verdict.NONE));
+        }
+        assertThat(group.state()).isEqualTo(ClassicGroup.State.STABLE);
+    }
+
+    private Verdict commit(String id, int epoch, int partition) {
+        return group.mayCommit(nowMs, sender(id), epoch, Map.of("t", Set.of(partition)));
+    }
+
+    @Test
+    void n1APartitionMovesOnlyOnceItsOwnerOmitsIt() {
+        beat("a");
+        beat("b");
+        lose("a");
+        lose("a");
+        beat("b");
+        assertThat(owned.get("b")).isEmpty();
+
+        beat("a");
+        beat("a");
+        beat("b");
+
+        assertThat(owned).isEqualTo(Map.of("a", Set.of(0), "b", Set.of(1)));
+    }
+
+    @Test
+    void n1AMemberThatKeepsAPartitionIsRemovedAtItsRebalanceTimeout() {
+        beat("a");
+        beat("b");
+        lose("a");
+        group.tick(nowMs + 9_999);
+        assertThat(group.size()).isEqualTo(2);
+
+        group.tick(nowMs + 10_000);
+
+        assertThat(beat("a")).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        beat("b");
+        assertThat(owned.get("b")).containsExactly(0, 1);
+    }
+
+    @Test
+    void n2ALostAnswerIsRepeatedUnlessTheMemberReadsWhatIsNotItsOwn() {
+        beat("a");
+        partitions = 3;
+        lose("a");
+
+        assertThat(send(sender("a"), epochs.get("a"), Set.of(7)).verdict())
+                .isEqualTo(Verdict.FENCED_MEMBER_EPOCH);
+        assertThat(beat("a")).isEqualTo(Verdict.NONE);
+        assertThat(owned.get("a")).containsExactly(0, 1, 2);
+    }
+
+    @Test
+    void n3AnOlderEpochCommitsOnlyWhatWasHeldSince() {
+        beat("a");
+        int first = epochs.get("a");
+        beat("b");
+        settle();
+        assertThat(commit("a", first, 0)).isEqualTo(Verdict.NONE);
+        assertThat(commit("a", first, 1)).isEqualTo(Verdict.STALE_MEMBER_EPOCH);
+
+        send(sender("b"), Beat.LEAVES, Set.of());
+        beat("a");
+
+        assertThat(commit("a", first, 1)).isEqualTo(Verdict.STALE_MEMBER_EPOCH);
+        assertThat(commit("a", epochs.get("a"), 1)).isEqualTo(Verdict.NONE);
+        assertThat(commit("b", epochs.get("b"), 1)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void n4AStaticMemberKeepsItsPartitionsForItsSuccessor() {
+        beat("a");
+        beat("static-1");
+        settle();
+        int epoch = epochs.get("a");
+        assertThat(beat("static-2")).isEqualTo(Verdict.UNRELEASED_INSTANCE_ID);
+
+        send(sender("static-1"), Beat.PAUSES, Set.of());
+        beat("a");
+        assertThat(
+                        send(
+                                        new Identity(
+                                                "thief", Optional.of("instance"), "token:other"),
+                                        0,
+                                        Set.of())
+                                .verdict())
+                .isEqualTo(Verdict.FENCED_INSTANCE_ID);
+        beat("static-2");
+
+        assertThat(owned.get("static-2")).isEqualTo(owned.get("static-1")).hasSize(1);
+        assertThat(epochs.get("a")).isEqualTo(epoch);
+        assertThat(beat("static-1")).isEqualTo(Verdict.FENCED_INSTANCE_ID);
+    }
+
+    @Test
+    void anotherPrincipalCannotActAsAMember() {
+        beat("a");
+        Identity other = new Identity("a", Optional.empty(), "token:other");
+
+        assertThat(
+                        IntStream.of(0, 1, Beat.LEAVES)
+                                .mapToObj(epoch -> send(other, epoch, Set.of()).verdict()))
+                .containsOnly(Verdict.UNKNOWN_MEMBER_ID);
+    }
+
+    @Test
+    void noPartitionHasTwoReadersWhileAnswersAreLostAndCoordinatorsChange() {
+        Random random = new Random(1);
+        for (int step = 0; step < 20_000; step++) {
+            String id = "m" + random.nextInt(6);
+            switch (random.nextInt(12)) {
+                case 0 -> lose(id);
+                case 1 -> {
+                    send(sender(id), Beat.LEAVES, Set.of());
+                    epochs.remove(id);
+                    owned.remove(id);
+                }
+                case 2 -> {
+                    ConsumerGroupView former = group.view();
+                    group = new ConsumerGroup();
+                    group.restore(nowMs, former);
+                }
+                case 3 -> partitions = 2 + step / 1_000;
+                default -> {
+                    if (beat(id) != Verdict.NONE) {
+                        epochs.remove(id);
+                        owned.remove(id);
+                    }
+                }
+            }
+            assertThat(owned.values().stream().flatMap(Set::stream)).doesNotHaveDuplicates();
+        }
+        epochs.clear();
+        owned.clear();
+        IntStream.range(0, 6).forEach(number -> beat("m" + number));
+        settle();
+        assertThat(owned.values()).allMatch(share -> share.size() == 3 || share.size() == 4);
+    }
+}
