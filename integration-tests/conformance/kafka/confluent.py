@@ -56,16 +56,7 @@ def consume(topic: str, strategy: str) -> None:
     reader.close()
 
 
-def transactions_fail_for_good() -> None:
-    try:
-        Producer({**COMMON, "transactional.id": "t"}).init_transactions(30)
-    except KafkaException as refusal:
-        assert refusal.args[0].fatal() and "Kafka's transactions" in str(refusal), refusal
-    else:
-        raise AssertionError("a transactional id was accepted")
-
-
-def member_fails_for_good(member: Consumer | ShareConsumer, request: str) -> None:
+def member_fails_for_good(member: ShareConsumer, request: str) -> None:
     member.subscribe(["confluent"])
     try:
         message = member.poll(30)
@@ -81,8 +72,6 @@ admin.create_topics([NewTopic("confluent", 4)])["confluent"].result()
 produce("confluent")
 consume("confluent", "range")
 consume("confluent", "cooperative-sticky")
-transactions_fail_for_good()
 newer = {**COMMON, "group.id": "newer"}
-member_fails_for_good(Consumer({**newer, "group.protocol": "consumer"}), "ConsumerGroupHeartbeat")
 member_fails_for_good(ShareConsumer(newer), "ShareGroupHeartbeat")
 admin.delete_topics(["confluent"])["confluent"].result()

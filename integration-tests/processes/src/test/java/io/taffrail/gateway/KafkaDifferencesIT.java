@@ -82,6 +82,7 @@ class KafkaDifferencesIT {
                 Twins twins = new Twins(theirs, ours, random)) {
             TopicSteps topics = new TopicSteps(twins, random);
             GroupSteps groups = new GroupSteps(twins, topics, random);
+            TransactionSteps newer = new TransactionSteps(twins, random);
             awaitService(twins, groups);
             topics.begin();
             topics.changeEachSetting();
@@ -90,6 +91,10 @@ class KafkaDifferencesIT {
                 for (int step = 0; step < STEPS; step++) {
                     topics.step();
                     groups.step();
+                }
+                for (int i = 0; i < 2; i++) {
+                    newer.transact();
+                    newer.beat();
                 }
                 topics.recreate();
                 topics.expire();

@@ -337,21 +337,7 @@ class KafkaGatewayIT {
 
     @Test
     void unsupportedFeaturesFailAtOnceWithTheirNames() throws Exception {
-        try (KafkaProducer<String, String> producer = kafka.producer("transactional.id", "t")) {
-            assertThatThrownBy(producer::initTransactions)
-                    .hasStackTraceContaining("does not support Kafka's transactions");
-        }
         Map<String, Object> group = kafka.with("group.id", "g-new").common();
-        try (KafkaConsumer<String, String> member =
-                new KafkaConsumer<>(
-                        new KafkaClients(group).with("group.protocol", "consumer").common(),
-                        new StringDeserializer(),
-                        new StringDeserializer())) {
-            member.subscribe(List.of("g-new"));
-            assertThatThrownBy(() -> KafkaClients.read(member, 1))
-                    .isInstanceOf(UnsupportedVersionException.class)
-                    .hasMessageContaining("CONSUMER group protocol");
-        }
         try (KafkaShareConsumer<String, String> member =
                 new KafkaShareConsumer<>(
                         group, new StringDeserializer(), new StringDeserializer())) {

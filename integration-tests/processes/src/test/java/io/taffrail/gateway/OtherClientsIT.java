@@ -34,7 +34,7 @@ class OtherClientsIT {
      * Tests of franz-go that need what the gateway does not offer. TestConsumeRegex expects the
      * topic __consumer_offsets. Those that need SCRAM or a broker with OAuth skip themselves.
      */
-    private static final String UNSUPPORTED = "Txn|Share|848|^TestConsumeRegex$";
+    private static final String UNSUPPORTED = "Share|^TestConsumeRegex$";
 
     @TempDir private static Path shared;
     private static NodeProcess node;

@@ -36,11 +36,10 @@ abstract class RequestWalkTests {
 
     /** Requests that need only an identity, and show nothing that it may not see. */
     private static final Set<ApiKeys> FOR_EVERY_USER =
-            Set.of(ApiKeys.DESCRIBE_CLUSTER, ApiKeys.LIST_GROUPS, ApiKeys.INIT_PRODUCER_ID);
+            Set.of(ApiKeys.DESCRIBE_CLUSTER, ApiKeys.LIST_GROUPS, ApiKeys.LIST_TRANSACTIONS);
 
     /** Requests that nobody may use. */
-    private static final Set<ApiKeys> REFUSED =
-            Set.of(ApiKeys.CONSUMER_GROUP_HEARTBEAT, ApiKeys.SHARE_GROUP_HEARTBEAT);
+    private static final Set<ApiKeys> REFUSED = Set.of(ApiKeys.SHARE_GROUP_HEARTBEAT);
 
     private final SecuredNode node;
     private final HostPort address;
@@ -73,6 +72,10 @@ abstract class RequestWalkTests {
 
     private void walk(ApiKeys key, int version) throws Exception {
         Map<String, Object> request = fill(key.messageType.requestSchemas()[version]);
+        if (key == ApiKeys.CONSUMER_GROUP_HEARTBEAT) {
+            request.putAll(
+                    fields("member_id", "m", "member_epoch", 0, "topic_partitions", List.of()));
+        }
         String user = "walker-" + key.id;
         String password = node.addUser(user);
         try (Wire anonymous = new Wire(address);
@@ -129,7 +132,8 @@ abstract class RequestWalkTests {
             return fill(schema);
         }
         return switch (name) {
-            case "transactional_id", "group_instance_id", "topic_id" -> null;
+            case "group_instance_id", "topic_id", "server_assignor" -> null;
+            case "transaction_timeout_ms" -> 10_000;
             case "member_id" -> "";
             case "value" -> 1.0;
             case "records" -> Requests.batch(Requests.record("k", "v"));

@@ -1,0 +1,71 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Copies the topic "in" to "out" exactly once, and aborts every tenth transaction on purpose.
+
+The arguments are the brokers and the request timeout in milliseconds. Any other error ends it.
+"""
+
+import itertools
+import sys
+from collections.abc import Callable
+
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
+
+COMMON = {"bootstrap.servers": sys.argv[1], "socket.timeout.ms": int(sys.argv[2])}
+
+producer = Producer({**COMMON, "transactional.id": "copy"})
+consumer = Consumer(
+    {
+        **COMMON,
+        "group.id": "copy",
+        "group.protocol": "consumer",
+        "group.instance.id": "only",
+        "auto.offset.reset": "earliest",
+        "enable.auto.commit": False,
+    }
+)
+
+
+def patiently(step: Callable[[], object]) -> None:
+    while True:
+        try:
+            step()
+            return
+        except KafkaException as failure:
+            if not failure.args[0].retriable():
+                raise
+
+
+def send_offsets() -> None:
+    positions = consumer.position(consumer.assignment())
+    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata())
+
+
+def abort() -> None:
+    patiently(producer.abort_transaction)
+    for position in consumer.committed(consumer.assignment()):
+        if position.offset < 0:
+            position.offset = OFFSET_BEGINNING
+        consumer.seek(position)
+
+
+patiently(producer.init_transactions)
+consumer.subscribe(["in"])
+for number in itertools.count():
+    messages = [each for each in consumer.consume(100, 0.1) if each.error() is None]
+    if not messages:
+        continue
+    producer.begin_transaction()
+    try:
+        for message in messages:
+            producer.produce("out", message.value(), message.key())
+        patiently(send_offsets)
+        if number % 10 == 0:
+            producer.flush()
+            abort()
+        else:
+            patiently(producer.commit_transaction)
+    except KafkaException as failure:
+        if not failure.args[0].txn_requires_abort():
+            raise
+        print(failure, flush=True)
+        abort()
