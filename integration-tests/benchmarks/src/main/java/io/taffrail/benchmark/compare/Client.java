@@ -102,6 +102,14 @@ interface Client extends AutoCloseable {
 
     Member member(String group, String topic);
 
+    /**
+     * Returns a member for which the brokers compute the assignment. In Kafka that is
+     * group.protocol=consumer.
+     */
+    default Member assignedMember(String group, String topic) {
+        return member(group, topic);
+    }
+
     Committer committer(String group, String topic);
 
     /** Returns the id of the broker that coordinates a group. */

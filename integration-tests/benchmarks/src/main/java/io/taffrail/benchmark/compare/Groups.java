@@ -109,6 +109,48 @@ public final class Groups {
         }
     }
 
+    /**
+     * Measures the longest time in which a member gets no record while another one joins, and the
+     * time until that one reads its half.
+     */
+    Map<Figure, Double> othersPause() throws Exception {
+        try (Background threads = new Background()) {
+            String topic = busyTopic(threads, SHARED_PARTITIONS, BETWEEN_RECORDS.multipliedBy(2));
+            Pauses reads = new Pauses();
+            Set<Integer> ofFirst = startAssigned(threads, topic, reads);
+            Bench.await("one member reads all", () -> ofFirst.size() == SHARED_PARTITIONS);
+            TimeUnit.SECONDS.sleep(1);
+            reads.forget();
+            long startNanos = System.nanoTime();
+            Set<Integer> ofSecond = startAssigned(threads, topic, new Pauses());
+            Bench.await(
+                    "the new member reads its half",
+                    () -> ofSecond.size() >= SHARED_PARTITIONS / 2);
+            return Map.of(
+                    Figure.TIME_MS,
+                    (System.nanoTime() - startNanos) / 1e6,
+                    Figure.READ_PAUSE_MS,
+                    reads.longestMs());
+        } finally {
+            bench.deleteTopics();
+        }
+    }
+
+    private Set<Integer> startAssigned(Background threads, String topic, Pauses reads) {
+        Set<Integer> read = ConcurrentHashMap.newKeySet();
+        threads.run(
+                () -> {
+                    try (Client.Member member = bench.client().assignedMember(topic, topic)) {
+                        while (threads.goesOn()) {
+                            if (member.poll((value, partition) -> read.add(partition)) > 0) {
+                                reads.ended(null);
+                            }
+                        }
+                    }
+                });
+        return read;
+    }
+
     Map<Figure, Double> memberKilled() throws Exception {
         try (Background threads = new Background()) {
             String topic = busyTopic(threads, 2, BETWEEN_RECORDS);

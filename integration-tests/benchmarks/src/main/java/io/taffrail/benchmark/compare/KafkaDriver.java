@@ -260,6 +260,13 @@ final class KafkaDriver implements Client {
         return withoutAutoCommit(group, topic);
     }
 
+    @Override
+    public Member assignedMember(String group, String topic) {
+        Map<String, Object> settings = settings(CONSUMER);
+        settings.putAll(Map.of("enable.auto.commit", false, "group.protocol", "consumer"));
+        return subscribed(group, topic, settings);
+    }
+
     private Polling withoutAutoCommit(String group, String topic) {
         Map<String, Object> settings = settings(CONSUMER);
         settings.put("enable.auto.commit", false);

@@ -215,6 +215,11 @@ final class Workloads {
                 three,
                 bench -> length -> new Groups(bench).memberJoins());
         add(
+                "group_join_848",
+                "group.protocol=consumer: a member joins, and the other reads on",
+                three,
+                bench -> length -> new Groups(bench).othersPause());
+        add(
                 "group_member_killed",
                 "member killed: another reads its partition",
                 three,

@@ -31,8 +31,10 @@ final class BackupPart {
                 }
                 for (int round = 0; round < site.scale().rounds(); round++) {
                     TaffrailClient.await(cluster.takePoint());
+                    ProducePart.flushDisks();
                     // The next point copies the records of this window.
                     without.add(writer.sendSteadily(RECORDS_PER_SECOND, window));
+                    ProducePart.flushDisks();
                     with.add(windowWithPoint(cluster, writer, window));
                 }
             }

@@ -167,7 +167,7 @@ final class ProducePart {
     }
 
     /** Waits for the disk's work on earlier windows, such as the deletion of their topics. */
-    private static void flushDisks() throws IOException, InterruptedException {
+    static void flushDisks() throws IOException, InterruptedException {
         require(new ProcessBuilder("sync").start().waitFor() == 0, "sync has failed");
     }
 
