@@ -247,6 +247,7 @@ public final class GroupRules {
                         || (!request.getName().isEmpty() && request.getMemberId().isEmpty()),
                 "staged",
                 "needs a name, and excludes member_id");
+        require(request.getStaged() || !request.hasHolder(), "holder", "needs staged");
     }
 
     private static void checkCommitted(GroupPosition position, int index) throws RefusedException {

@@ -7,6 +7,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Input of the coordinator: a message, the end of a stream, a request, or passing time. */
 public sealed interface Event
@@ -173,11 +174,17 @@ public sealed interface Event
      * {@link Reply.Refused}.
      *
      * @param mayAlter whether the client may end the writer of another principal
+     * @param holder writer that must have the name, or 0 if none may (K13)
      */
-    record OpenWriter(long writerId, WriterTerms terms, boolean mayAlter, boolean isStaged)
+    record OpenWriter(
+            long writerId,
+            WriterTerms terms,
+            boolean mayAlter,
+            boolean isStaged,
+            OptionalLong holder)
             implements Event {
         public OpenWriter(long writerId, WriterTerms terms, boolean mayAlter) {
-            this(writerId, terms, mayAlter, false);
+            this(writerId, terms, mayAlter, false, OptionalLong.empty());
         }
 
         public OpenWriter(long writerId, WriterTerms terms) {

@@ -31,9 +31,14 @@ final class Writers {
                                     .formatted(draft.limits().transactionMs())));
         }
         Optional<Reply> objection = WriterNames.objection(draft, terms, event);
-        boolean isHeld = draft.table().writers().named(terms.groupId(), terms.name()).isPresent();
+        long holderId = draft.table().writers().named(terms.groupId(), terms.name()).orElse(0L);
         if (objection.isPresent()) {
             return objection.get();
+        }
+        if (event.holder().orElse(holderId) != holderId) {
+            return new Reply.Refused(
+                    LogFailure.of(LogError.WRONG_TRANSACTION, "the name has another holder")
+                            .with("expected", holderId));
         }
         WriterEntry plain = WriterEntry.opened(terms, draft.now().wallMs());
         WriterEntry opened = event.isStaged() ? plain.at(Stage.NEW, plain.usedTimeMs()) : plain;
@@ -58,7 +63,7 @@ final class Writers {
                                                 .closed("REPLACED", draft.now().wallMs())
                                                 .withoutName()));
         draft.put(event.writerId(), opened);
-        return event.isStaged() && isHeld ? new Reply.Succeeded() : new Reply.Done();
+        return event.isStaged() && holderId != 0 ? new Reply.Succeeded() : new Reply.Done();
     }
 
     static Reply close(Draft draft, Event.CloseWriter event) {

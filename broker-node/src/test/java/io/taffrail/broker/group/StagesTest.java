@@ -35,7 +35,12 @@ class StagesTest {
 
     private Reply open(long id, String name) {
         return driver.ask(
-                new Event.OpenWriter(id, new WriterTerms(name, name, 0, "", 60_000), false, true));
+                new Event.OpenWriter(
+                        id,
+                        new WriterTerms(name, name, 0, "", 60_000),
+                        false,
+                        true,
+                        OptionalLong.empty()));
     }
 
     private Reply commit() {

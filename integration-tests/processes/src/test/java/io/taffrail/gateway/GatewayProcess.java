@@ -2,6 +2,7 @@
 package io.taffrail.gateway;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.node.Command;
 import io.taffrail.node.Taffrail;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -48,6 +49,10 @@ record GatewayProcess(Taffrail.Running running, HostPort address) implements Aut
 
     KafkaClients clients() {
         return new KafkaClients(Map.of("bootstrap.servers", address.toString()));
+    }
+
+    void signal(String name) throws Exception {
+        Command.of("sh", "-c", "kill -" + name + " " + running.process().pid()).run().requireDone();
     }
 
     String log() throws IOException {

@@ -139,6 +139,27 @@ class KafkaTransactionsIT {
     }
 
     @Test
+    void aGatewayThatWakesDoesNotFenceTheProducerForAClientThatHasLeft() throws Exception {
+        try (GatewayProcess paused = GatewayProcess.start(taffrail)) {
+            try (Wire impatient = new Wire(paused.address())) {
+                Producing.begin(impatient, "kt-late", 4);
+                paused.signal("STOP");
+                impatient.send(ApiKeys.INIT_PRODUCER_ID, 4, Producing.init("kt-late", 60_000));
+            }
+            try (KafkaProducer<String, String> live = begun("kt-late")) {
+                paused.signal("CONT");
+                try (Wire later = new Wire(paused.address())) {
+                    for (int call = 0; call < 3; call++) {
+                        Producing.begin(later, "kt-later", 4);
+                    }
+                }
+                live.commitTransaction();
+            }
+        }
+        assertThat(committed("kt-late", 1)).containsExactly("first");
+    }
+
+    @Test
     void theTimeoutAbortsATransactionAndHasALimit() throws Exception {
         try (KafkaProducer<String, String> slow =
                         begun("kt-slow", "transaction.timeout.ms", 1_000);

@@ -22,6 +22,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ProduceRequestData;
@@ -228,6 +229,21 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     /** Returns whether the connection has ended, so that further work is useless. */
     boolean isAbandoned() {
         return finished;
+    }
+
+    /**
+     * Completes with whether the client still waits, after the connection's thread has looked at
+     * its socket again.
+     */
+    CompletableFuture<Boolean> isStillAwaited() {
+        CompletableFuture<Boolean> waits = new CompletableFuture<>();
+        var unused =
+                session.thread()
+                        .schedule(
+                                () -> waits.complete(!finished && session.isConnected()),
+                                1,
+                                TimeUnit.MILLISECONDS);
+        return waits;
     }
 
     /**

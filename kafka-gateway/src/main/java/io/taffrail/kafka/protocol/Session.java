@@ -195,6 +195,10 @@ public final class Session implements Conversation {
         return reads;
     }
 
+    boolean isConnected() {
+        return channel.isActive();
+    }
+
     EventLoop thread() {
         return channel.eventLoop();
     }

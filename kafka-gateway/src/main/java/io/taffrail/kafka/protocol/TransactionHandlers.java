@@ -48,6 +48,9 @@ final class TransactionHandlers {
     /** Logs what clients cannot show, because these responses have no message. */
     static Errors errorOf(Throwable thrown, String transactionalId, boolean knowsFenced) {
         LogFailure failure = Failures.of(thrown);
+        if (failure.error() == LogError.WRONG_TRANSACTION) {
+            return Errors.CONCURRENT_TRANSACTIONS;
+        }
         if (!Failures.passes(failure) || failure.error() == LogError.OVERLOADED) {
             if (LOG_LINES.tryAcquire()) {
                 LOG.warn(
@@ -90,8 +93,7 @@ final class TransactionHandlers {
                                         ? former
                                         : ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE))
                         .build();
-        return call.caller()
-                .callPatiently(TransactionServiceGrpc.getOpenWriterMethod(), open)
+        return (hasId ? open(open, call) : takeName(open, call))
                 .thenCompose(
                         opened ->
                                 opened.getStaged()
@@ -117,6 +119,39 @@ final class TransactionHandlers {
                                                                         call.version()
                                                                                 >= FIRST_INIT_WITH_FENCED)
                                                                 .code()));
+    }
+
+    private static CompletableFuture<OpenWriterResponse> open(
+            OpenWriterRequest request, Call call) {
+        return call.caller().callPatiently(TransactionServiceGrpc.getOpenWriterMethod(), request);
+    }
+
+    /**
+     * Fences only a writer that had the name while the client was still waiting (K13). After a
+     * pause of this process, the client may have given up, and opened its writer elsewhere.
+     */
+    private static CompletableFuture<OpenWriterResponse> takeName(
+            OpenWriterRequest request, Call call) {
+        return open(request.toBuilder().setHolder(0).build(), call)
+                .exceptionallyCompose(
+                        thrown -> {
+                            LogFailure failure = Failures.of(thrown);
+                            if (failure.error() != LogError.WRONG_TRANSACTION) {
+                                return CompletableFuture.failedFuture(thrown);
+                            }
+                            long holder = Long.parseLong(failure.metadata().get("expected"));
+                            return call.isStillAwaited()
+                                    .thenCompose(
+                                            waits ->
+                                                    waits
+                                                            ? open(
+                                                                    request.toBuilder()
+                                                                            .setHolder(holder)
+                                                                            .build(),
+                                                                    call)
+                                                            : CompletableFuture.failedFuture(
+                                                                    thrown));
+                        });
     }
 
     private static CompletableFuture<Errors> add(

@@ -30,6 +30,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
@@ -55,7 +56,10 @@ final class WriterAnswers {
                                     writer.getProducerId(),
                                     terms(request.getOpen(), principal),
                                     request.getMayAlter(),
-                                    request.getOpen().getStaged()));
+                                    request.getOpen().getStaged(),
+                                    request.getOpen().hasHolder()
+                                            ? OptionalLong.of(request.getOpen().getHolder())
+                                            : OptionalLong.empty()));
             case DECIDE ->
                     checks.check(request.getDecide().getPositionsList())
                             .thenCompose(
