@@ -4,6 +4,7 @@
 The arguments are the brokers and the request timeout in milliseconds. Any other error ends it.
 """
 
+import atexit
 import itertools
 import sys
 from collections.abc import Callable
@@ -37,7 +38,8 @@ def patiently(step: Callable[[], object]) -> None:
 
 def send_offsets() -> None:
     positions = consumer.position(consumer.assignment())
-    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata())
+    # Without a timeout, librdkafka can wait forever for a coordinator that has left the cluster.
+    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 15)
 
 
 def abort() -> None:
@@ -50,6 +52,7 @@ def abort() -> None:
 
 patiently(producer.init_transactions)
 consumer.subscribe(["in"])
+atexit.register(consumer.close)
 for number in itertools.count():
     messages = [each for each in consumer.consume(100, 0.1) if each.error() is None]
     if not messages:
@@ -58,7 +61,7 @@ for number in itertools.count():
     try:
         for message in messages:
             producer.produce("out", message.value(), message.key())
-        patiently(send_offsets)
+        send_offsets()
         if number % 10 == 0:
             producer.flush()
             abort()

@@ -142,21 +142,21 @@ class KafkaTransactionsIT {
     void aGatewayThatWakesDoesNotFenceTheProducerForAClientThatHasLeft() throws Exception {
         try (GatewayProcess paused = GatewayProcess.start(taffrail)) {
             try (Wire impatient = new Wire(paused.address())) {
-                Producing.begin(impatient, "kt-late", 4);
+                Producing.begin(impatient, "kt-woke", 4);
                 paused.signal("STOP");
-                impatient.send(ApiKeys.INIT_PRODUCER_ID, 4, Producing.init("kt-late", 60_000));
+                impatient.send(ApiKeys.INIT_PRODUCER_ID, 4, Producing.init("kt-woke", 60_000));
             }
-            try (KafkaProducer<String, String> live = begun("kt-late")) {
+            try (KafkaProducer<String, String> live = begun("kt-woke")) {
                 paused.signal("CONT");
                 try (Wire later = new Wire(paused.address())) {
                     for (int call = 0; call < 3; call++) {
-                        Producing.begin(later, "kt-later", 4);
+                        Producing.begin(later, "kt-after", 4);
                     }
                 }
                 live.commitTransaction();
             }
         }
-        assertThat(committed("kt-late", 1)).containsExactly("first");
+        assertThat(committed("kt-woke", 1)).containsExactly("first");
     }
 
     @Test
