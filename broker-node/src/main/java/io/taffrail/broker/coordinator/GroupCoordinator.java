@@ -200,6 +200,11 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         loop.runHere(() -> queues.follow(image, confirmed));
     }
 
+    /** Returns whether a transaction can end only once the metadata is confirmed. */
+    boolean needsConfirmation() {
+        return endings.awaitUnknownTopic();
+    }
+
     public boolean has(String groupId) {
         return state.table().group(groupId).isPresent();
     }

@@ -300,6 +300,7 @@ public final class GroupCoordinators {
             }
         }
         forEachRunning(GroupCoordinator::tick);
+        forEachRunning(coordinator -> toBeConfirmed |= coordinator.needsConfirmation());
         if (places.containsKey(0)) {
             topic.addReplicas();
         }

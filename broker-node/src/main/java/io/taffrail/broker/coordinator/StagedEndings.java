@@ -13,6 +13,7 @@ import io.taffrail.broker.group.Stage;
 import io.taffrail.broker.group.StageEvent;
 import io.taffrail.broker.group.WriterEntry;
 import io.taffrail.broker.share.ShareTranslator;
+import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -78,6 +79,21 @@ final class StagedEndings {
 
     private Optional<Stage> stageOf(long writerId) {
         return coordinator.state().table().writers().find(writerId).flatMap(WriterEntry::stage);
+    }
+
+    /**
+     * Returns whether a marker is owed to a topic that this broker does not know. It may have been
+     * deleted while the transaction was open.
+     */
+    boolean awaitUnknownTopic() {
+        MetadataImage image = coordinator.state().metadata();
+        return dueMs.keySet().stream()
+                .flatMap(id -> stageOf(id).stream())
+                .flatMap(stage -> stage.owed().stream())
+                .anyMatch(
+                        each ->
+                                each instanceof Stage.InPartition in
+                                        && image.topic(in.partition().topicId()).isEmpty());
     }
 
     void tick(long nowMs) {

@@ -4,6 +4,7 @@ package io.taffrail.broker.group;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.tier.Backups;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -183,7 +184,21 @@ final class Leases {
     }
 
     private static Optional<GroupLease> of(Draft draft, String groupId) {
-        return draft.table().group(groupId).flatMap(GroupEntry::lease);
+        return draft.table()
+                .group(groupId)
+                .flatMap(GroupEntry::lease)
+                .map(lease -> withoutRestoredMembers(draft, lease));
+    }
+
+    /**
+     * The members in a recovery point are gone, or further. They must not keep partitions and
+     * instance ids from the new ones.
+     */
+    private static GroupLease withoutRestoredMembers(Draft draft, GroupLease lease) {
+        return draft.leaderEpoch() - (int) (lease.number() >>> 32) < Backups.EPOCH_MARGIN
+                ? lease
+                : new GroupLease(
+                        lease.number(), lease.holder(), lease.protocol(), Handover.NONE, true);
     }
 
     private static boolean isPresent(Optional<GroupLease> lease, long number) {

@@ -4,6 +4,7 @@ package io.taffrail.broker.group;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TransactionLimits;
+import io.taffrail.model.batch.WriterIds;
 import java.nio.charset.StandardCharsets;
 import java.util.Collections;
 import java.util.List;
@@ -177,7 +178,15 @@ final class PendingPositions {
                 : Optional.of(
                         LogFailure.of(
                                 error,
-                                "a transaction of a Kafka client is about to move positions of group %s: stop that client, or wait for the transaction's timeout"
-                                        .formatted(groupId)));
+                                "writer %s of a Kafka client is about to move positions of group %s: stop that client, wait for its transaction's timeout, or find it with 'taffrail transaction describe' and abort it"
+                                        .formatted(
+                                                WriterIds.format(
+                                                        draft.table()
+                                                                .pending()
+                                                                .of(groupId)
+                                                                .keySet()
+                                                                .iterator()
+                                                                .next()),
+                                                groupId)));
     }
 }

@@ -224,7 +224,11 @@ final class GroupDriver {
 
     /** Replaces the coordinator. All streams end. */
     void failOver() {
-        epoch++;
+        failOver(1);
+    }
+
+    void failOver(int epochs) {
+        epoch += epochs;
         beginAgain();
     }
 

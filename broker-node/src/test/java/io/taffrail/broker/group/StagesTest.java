@@ -9,6 +9,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.model.tier.Backups;
 import io.taffrail.model.tier.TierChange;
 import java.util.List;
 import java.util.Map;
@@ -139,6 +140,43 @@ class StagesTest {
                                         Long.MAX_VALUE)))
                 .isEqualTo(new Reply.Aborted(false));
         assertThat(((Reply.Staged) commit()).stage().committed()).isTrue();
+    }
+
+    @Test
+    void theMembersOfARecoveryPointDoNotReturn() {
+        Handover members = new Handover("members", 45_000, 1);
+        LeaseReport report = new LeaseReport("", false, 1, List.of());
+        long lease =
+                ((Reply.Leased)
+                                driver.ask(
+                                        new Event.Lease(
+                                                GroupDriver.GROUP, "old", 0, false, report)))
+                        .number();
+        driver.ask(new Event.Lease(GroupDriver.GROUP, "old", lease, false, report, members));
+        assertThat(
+                        driver.state
+                                .table()
+                                .group(GroupDriver.GROUP)
+                                .orElseThrow()
+                                .lease()
+                                .orElseThrow()
+                                .handover())
+                .isEqualTo(members);
+
+        driver.failOver(Backups.EPOCH_MARGIN);
+
+        assertThat(
+                        ((Reply.Leased)
+                                        driver.ask(
+                                                new Event.Lease(
+                                                        GroupDriver.GROUP,
+                                                        "new",
+                                                        0,
+                                                        false,
+                                                        report)))
+                                .handover()
+                                .isEmpty())
+                .isTrue();
     }
 
     @Test

@@ -68,5 +68,10 @@ record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Pla
                                                 ? "the topic '" + request.topic() + "'"
                                                 : Plural.of(plan.topics().size(), "topic"),
                                         plan.point().time()));
+        if (plan.topics().stream().anyMatch(topic -> topic.name().endsWith("-changelog"))) {
+            streams.err()
+                    .println(
+                            "before you start Kafka Streams, delete its state.dir: that is ahead of the restored topics, so it would count records twice");
+        }
     }
 }

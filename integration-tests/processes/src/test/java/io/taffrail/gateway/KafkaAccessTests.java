@@ -8,6 +8,7 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.security.SecuredNode;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +18,9 @@ import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
 import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
+import org.apache.kafka.common.TopicCollection;
 import org.apache.kafka.common.TopicPartitionReplica;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -116,7 +119,27 @@ abstract class KafkaAccessTests {
 
         assertThat(aclsOf("tool")).containsExactlyInAnyOrderElementsOf(others);
         assertThat(rulesOf("tool"))
-                .containsExactlyInAnyOrder("describe topic:shop", "read group:g-*");
+                .containsExactlyInAnyOrder(
+                        "describe topic:shop", "read group:g-*", "write group:*");
+    }
+
+    /** librdkafka's members of the newer group protocol ask for their topics so. */
+    @Test
+    void aTopicIsDescribedByItsIdWithTheRightToItsName() throws Exception {
+        node.createTopics("by-id", "by-id-hidden");
+        node.allow("token:by-id read topic:by-id");
+        List<Uuid> ids = new ArrayList<>();
+        for (String name : List.of("by-id", "by-id-hidden")) {
+            ids.add(admin.describeTopics(List.of(name)).allTopicNames().get().get(name).topicId());
+        }
+
+        try (Admin reader =
+                clients.withPassword(SecuredGatewayIT.text(node.token("by-id"))).admin()) {
+            var found = reader.describeTopics(TopicCollection.ofTopicIds(ids)).topicIdValues();
+
+            assertThat(found.get(ids.get(0)).get().name()).isEqualTo("by-id");
+            assertThatThrownBy(found.get(ids.get(1))::get).hasMessageNotContaining("by-id-hidden");
+        }
     }
 
     @Test

@@ -33,6 +33,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -160,6 +161,19 @@ class KafkaTransactionsIT {
     }
 
     @Test
+    void aTransactionEndsAlthoughOneOfItsTopicsIsDeleted() throws Exception {
+        kafka.createTopic("kt-stays", 1, Map.of());
+        try (KafkaProducer<String, String> producer = begun("kt-deleted")) {
+            producer.send(new ProducerRecord<>("kt-stays", "second")).get();
+            admin.deleteTopics(List.of("kt-deleted")).all().get();
+            TimeUnit.MILLISECONDS.sleep(500); // the coordinators look at a deletion within one tick
+
+            producer.commitTransaction();
+        }
+        assertThat(committed("kt-stays", 1)).containsExactly("second");
+    }
+
+    @Test
     void theTimeoutAbortsATransactionAndHasALimit() throws Exception {
         try (KafkaProducer<String, String> slow =
                         begun("kt-slow", "transaction.timeout.ms", 1_000);
@@ -176,6 +190,20 @@ class KafkaTransactionsIT {
             assertThatThrownBy(slow::commitTransaction).isInstanceOf(ProducerFencedException.class);
             assertThatThrownBy(patient::initTransactions)
                     .hasStackTraceContaining("larger than the maximum");
+        }
+    }
+
+    /** Spring's listeners seek back after a failed send, but not after a fenced commit. */
+    @Test
+    void aSendAfterTheTimeoutFails() throws Exception {
+        try (KafkaProducer<String, String> slow =
+                        begun("kt-late", "transaction.timeout.ms", 3_000);
+                KafkaProducer<String, String> plain = kafka.producer()) {
+            plain.send(new ProducerRecord<>("kt-late", "behind")).get();
+            assertThat(committed("kt-late", 1)).containsExactly("behind");
+
+            assertThatThrownBy(() -> slow.send(new ProducerRecord<>("kt-late", "late")).get())
+                    .hasCauseInstanceOf(InvalidProducerEpochException.class);
         }
     }
 

@@ -31,10 +31,11 @@ class OtherClientsIT {
     static final Path BENCHMARKS = Path.of("../benchmarks/clients").toAbsolutePath().normalize();
 
     /**
-     * Tests of franz-go that need what the gateway does not offer. TestConsumeRegex expects the
+     * Tests of franz-go that need what the gateway does not offer. The two of patterns expect the
      * topic __consumer_offsets. Those that need SCRAM or a broker with OAuth skip themselves.
      */
-    private static final String UNSUPPORTED = "Share|^TestConsumeRegex$";
+    private static final String UNSUPPORTED =
+            "Share|^TestConsumeRegex$|^Test848RegexBrokerResolves$";
 
     @TempDir private static Path shared;
     private static NodeProcess node;
@@ -184,6 +185,6 @@ class OtherClientsIT {
         assertThat(outcome.exitCode())
                 .as(outcome.output().replaceAll("(?m)^ *(=== |--- PASS).*\n", ""))
                 .isZero();
-        assertThat(outcome.output()).contains("--- PASS: TestGroupETL ");
+        assertThat(outcome.output()).contains("--- PASS: TestGroupETL ", "--- PASS: TestTxnEtl ");
     }
 }

@@ -215,7 +215,8 @@ final class Requests {
 
     /** Returns the first error anywhere in a response. */
     static Errors error(JsonNode response) {
-        return response.findValues("error_code").stream()
+        return Stream.of("error_code", "partition_error_code")
+                .flatMap(field -> response.findValues(field).stream())
                 .map(code -> Errors.forCode(code.shortValue()))
                 .filter(error -> error != Errors.NONE)
                 .findFirst()

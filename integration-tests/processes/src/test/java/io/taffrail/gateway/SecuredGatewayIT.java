@@ -96,7 +96,7 @@ class SecuredGatewayIT {
         return text(node.token(subject));
     }
 
-    private static String text(Credentials token) throws IOException {
+    static String text(Credentials token) throws IOException {
         return Files.readString(token.tokenFile().orElseThrow()).strip();
     }
 

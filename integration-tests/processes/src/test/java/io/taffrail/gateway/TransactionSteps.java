@@ -4,6 +4,7 @@ package io.taffrail.gateway;
 import static io.taffrail.gateway.Wire.fields;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.taffrail.workload.Deadline;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -47,8 +48,26 @@ final class TransactionSteps {
                                 && answers.add(answer);
                     });
         }
-        twins.compare(key, version, request.apply(0), answers);
+        twins.compare(
+                key,
+                version,
+                request.apply(0),
+                answers.stream().map(TransactionSteps::withoutChoices).toList());
         return answers;
+    }
+
+    /** Leaves out times, and the ids of producers: Kafka keeps an id and raises its epoch. */
+    private static JsonNode withoutChoices(JsonNode answer) {
+        JsonNode copy = answer.deepCopy();
+        copy.findParents("producer_id")
+                .forEach(
+                        each ->
+                                ((ObjectNode) each)
+                                        .remove(
+                                                List.of(
+                                                        "producer_id",
+                                                        "transaction_start_time_ms")));
+        return copy;
     }
 
     private List<Producing> init(String name) throws Exception {
@@ -60,7 +79,13 @@ final class TransactionSteps {
 
     void transact() throws Exception {
         String name = "producer-" + ++names;
-        twins.ask(ApiKeys.FIND_COORDINATOR, 1, side -> fields("key", name, "key_type", 1));
+        Map<String, Object> find = fields("key", name, "key_type", 1);
+        Deadline.await(
+                "Kafka has a coordinator",
+                () ->
+                        Requests.error(twins.wire(0).call(ApiKeys.FIND_COORDINATOR, 1, find))
+                                == Errors.NONE);
+        twins.ask(ApiKeys.FIND_COORDINATOR, 1, side -> find);
         List<Producing> producers = init(name);
         ask(
                 ApiKeys.INIT_PRODUCER_ID,

@@ -38,6 +38,9 @@ public record Backups(
     /** Maximum number of points that one retention may hold. */
     public static final int MAX_POINTS = 10_000;
 
+    /** Distance by which the leader epochs of a restored partition exceed its former ones (B12). */
+    public static final int EPOCH_MARGIN = 1_000_000;
+
     public Optional<BackupPoint> newest() {
         return points.isEmpty()
                 ? Optional.empty()

@@ -8,6 +8,7 @@ import io.taffrail.api.internal.v1.TierFooter;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.api.internal.v1.TierTopic;
+import io.taffrail.model.tier.Backups;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.Uploaded;
@@ -28,7 +29,7 @@ import java.util.Optional;
  */
 public final class RestoredManifest {
     /** Distance to the former leader epochs. That cluster may have used more than it uploaded. */
-    public static final int EPOCH_MARGIN = 1_000_000;
+    public static final int EPOCH_MARGIN = Backups.EPOCH_MARGIN;
 
     private RestoredManifest() {}
 

@@ -218,6 +218,10 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
             BooleanSupplier wanted) {
         for (ProducedBatch batch : batches) {
             traffic.onReceived(batch.entryBytes());
+            Optional<LogFailure> refusal = shares.refusalOf(batch);
+            if (refusal.isPresent()) {
+                return CompletableFuture.completedFuture(new AppendTicket.Refused(refusal.get()));
+            }
         }
         try {
             return appends.submit(batches, expectedBaseOffset, acks, timeout, wanted);

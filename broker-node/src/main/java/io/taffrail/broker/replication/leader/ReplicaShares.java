@@ -13,20 +13,27 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.ReportedShare;
 import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.ProducedBatch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** Shares of transactions under one leadership of a replica. */
 final class ReplicaShares implements LeaderShares {
     private static final Duration ANY_TIME = Duration.ofDays(1);
+
+    private static final int MAX_CLOSED = 16;
 
     private final PartitionLog log;
     private final int leaderEpoch;
     private final DoubtfulShares doubtful;
     private final PendingAppends appends;
     private final Runnable onWaiting;
+
+    /** Staged writers whose shares an inquiry has aborted here, the newest first. */
+    private volatile List<Long> closed = List.of();
 
     /**
      * @param onWaiting called after a request with a deadline was added
@@ -76,7 +83,28 @@ final class ReplicaShares implements LeaderShares {
 
     @Override
     public CompletableFuture<Void> mark(TransactionId id, ConfirmedShare share, Duration timeout) {
+        if (id.number() == Markers.STAGED) {
+            noteClosed(id.writerId());
+        }
         return append(() -> List.of(log.appendMarker(id, share, leaderEpoch)), timeout);
+    }
+
+    private synchronized void noteClosed(long writerId) {
+        closed =
+                Stream.concat(Stream.of(writerId), closed.stream())
+                        .distinct()
+                        .limit(MAX_CLOSED)
+                        .toList();
+    }
+
+    /** Returns why a batch is refused, if its staged writer is known to be closed (K14). */
+    Optional<LogFailure> refusalOf(ProducedBatch batch) {
+        return batch.producerEpoch() == Markers.STAGED && closed.contains(batch.producerId())
+                ? Optional.of(
+                        LogFailure.of(
+                                LogError.PRODUCER_FENCED,
+                                "the transaction timed out, or another producer took its id"))
+                : Optional.empty();
     }
 
     @Override
