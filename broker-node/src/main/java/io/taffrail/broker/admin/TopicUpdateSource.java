@@ -18,6 +18,7 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
+import io.taffrail.model.config.TopicDefaults;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -28,11 +29,12 @@ import java.util.Set;
 
 /**
  * Source of the responses of WatchTopics. The first response contains all topics of the client,
- * later ones those whose leaders or number of partitions changed. Between responses it keeps only
- * the last image, which is shared.
+ * later ones those whose leaders, retention or number of partitions changed. Between responses it
+ * keeps only the last image, which is shared.
  */
 final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private final ClusterView view;
+    private final TopicDefaults defaults;
     private final Set<String> names;
     private final String rack;
     private final boolean withReplicas;
@@ -41,7 +43,12 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
     private MetadataImage sent = MetadataImage.EMPTY;
     private boolean first = true;
 
-    TopicUpdateSource(ClusterView view, WatchTopicsRequest request, CallRights rights) {
+    TopicUpdateSource(
+            ClusterView view,
+            TopicDefaults defaults,
+            WatchTopicsRequest request,
+            CallRights rights) {
+        this.defaults = defaults;
         this.rack = request.getClientRack();
         this.withReplicas = request.getIncludeReplicas();
         this.rights = rights;
@@ -138,6 +145,7 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
                         .setTopic(topic.topic().name())
                         .setTopicId(topic.topic().topicId().toString())
                         .setPartitioner(TopicDescriptions.partitioner(topic.topic().partitioner()));
+        defaults.retentionMs(topic.topic().configs()).ifPresent(leaders::setRetentionMs);
         for (PartitionEntry partition : topic.partitions()) {
             PartitionLeader.Builder leader =
                     PartitionLeader.newBuilder()

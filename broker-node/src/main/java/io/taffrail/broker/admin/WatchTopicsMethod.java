@@ -13,6 +13,7 @@ import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.ResourceKind;
+import io.taffrail.model.config.TopicDefaults;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -29,6 +30,7 @@ public final class WatchTopicsMethod {
     private static final Duration CATCH_UP = Duration.ofSeconds(1);
 
     private final ClusterView view;
+    private final TopicDefaults defaults;
     private final Executor executor;
 
     /**
@@ -36,7 +38,8 @@ public final class WatchTopicsMethod {
      *
      * @param executor compares images and sends responses; its tasks do not block
      */
-    public WatchTopicsMethod(ClusterView view, Executor executor) {
+    public WatchTopicsMethod(ClusterView view, TopicDefaults defaults, Executor executor) {
+        this.defaults = defaults;
         this.view = view;
         this.executor = executor;
     }
@@ -60,7 +63,7 @@ public final class WatchTopicsMethod {
         Watch<WatchTopicsResponse> watch =
                 new Watch<>(
                         observer,
-                        new TopicUpdateSource(view, request, rights),
+                        new TopicUpdateSource(view, defaults, request, rights),
                         executor,
                         LogServiceGrpc.getWatchTopicsMethod().getFullMethodName());
         watch.endWith(lifetime);

@@ -273,7 +273,12 @@ final class BrokerServices implements AutoCloseable {
         methods.add(produce.append());
         methods.add(produce.initProducer());
         methods.addAll(fetch.definitions());
-        methods.add(new WatchTopicsMethod(links.cluster(), setting.threads().timer()).definition());
+        methods.add(
+                new WatchTopicsMethod(
+                                links.cluster(),
+                                setting.config().topics().defaults(),
+                                setting.threads().timer())
+                        .definition());
         return methods;
     }
 

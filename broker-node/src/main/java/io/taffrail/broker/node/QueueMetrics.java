@@ -101,6 +101,22 @@ final class QueueMetrics implements MultiCollector {
                                 queues,
                                 queue -> true,
                                 queue -> queue.getProblem().isEmpty() ? 0 : 1)),
+                gauge(
+                        "taffrail_queue_paused",
+                        "1 if an operator has paused the queue, else 0",
+                        points(queues, queue -> true, queue -> queue.getPaused() ? 1 : 0)),
+                gauge(
+                        "taffrail_queue_rate_limit",
+                        "Limit for the tasks that the queue delivers in a second, if it has one",
+                        points(
+                                queues,
+                                queue -> queue.getRatePerSecond() > 0,
+                                QueueDescription::getRatePerSecond)),
+                counter(
+                        "taffrail_queue_cancelled",
+                        "Jobs that were cancelled since the queue was created",
+                        queues,
+                        QueueDescription::getCancelledTotal),
                 counter(
                         "taffrail_queue_dead",
                         "Dead letters since the queue was created",

@@ -103,7 +103,9 @@ final class CoordinatedQueues implements QueueCoordinator {
                     QueueChanges.awaitTopics(request, environment.cluster())
                             .thenCompose(known -> counted())
                             .thenCompose(counted -> operate(request, isGroup));
-            case DELETE -> operate(request, isGroup);
+            case DELETE, CONTROL -> operate(request, isGroup);
+            case SCAN, JOBS ->
+                    change(name, () -> JobAnswers.answer(find(name).jobs(now()), request));
             case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
             case REQUEST_NOT_SET ->
                     throw RefusedException.invalidArgument(
@@ -276,6 +278,9 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private void follow(TaskQueue queue, MetadataImage image, boolean confirmed) {
+        if (image.featureLevel() >= FeatureLevel.SINGLE_JOBS) {
+            queue.allowSchedules();
+        }
         QueueSettings settings = queue.settings();
         queue.follow(
                 QueueTopics.partitions(image, settings.topic()),

@@ -40,8 +40,6 @@ final class DeadLetters {
     /** Upper bound for what the headers add to a record. */
     static final int HEADER_BYTES = 2 << 10;
 
-    private static final int MAX_ERROR_BYTES = 1_000;
-
     private final ClusterView cluster;
     private final LetterRoutes routes;
     private final BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
@@ -211,14 +209,16 @@ final class DeadLetters {
         TaskContent content = TaskContent.of(letter.record());
         Map<String, Object> headers = new LinkedHashMap<>();
         if (!content.topic().equals(settings.deadTopic())) {
-            headers.put("taffrail-origin-topic", content.topic());
-            headers.put("taffrail-origin-partition", letter.id().partition().partition());
-            headers.put("taffrail-origin-offset", letter.id().offset());
+            headers.put(LetterHeaders.TOPIC, content.topic());
+            headers.put(LetterHeaders.PARTITION, letter.id().partition().partition());
+            headers.put(LetterHeaders.OFFSET, letter.id().offset());
             headers.put("taffrail-origin-timestamp", content.record().getTimestampMs());
             headers.put(QUEUE, queue);
         }
-        headers.put("taffrail-attempts", letter.attempts());
-        headers.put("taffrail-error", BoundedText.cut(letter.error(), MAX_ERROR_BYTES));
+        headers.put(LetterHeaders.ATTEMPTS, letter.attempts());
+        headers.put(
+                LetterHeaders.ERROR,
+                BoundedText.cut(letter.error(), LetterHeaders.MAX_ERROR_BYTES));
         return headers;
     }
 }

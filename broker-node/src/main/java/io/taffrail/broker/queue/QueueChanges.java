@@ -6,6 +6,8 @@ import io.taffrail.api.internal.v1.QueuePositions;
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.internal.v1.StoreQueue;
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ControlQueueResponse;
 import io.taffrail.api.v1.PutMode;
 import io.taffrail.api.v1.PutQueueResponse;
 import io.taffrail.api.v1.QueueReset;
@@ -14,6 +16,7 @@ import io.taffrail.api.v1.ResetQueueResponse;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.task.Controls;
 import io.taffrail.broker.task.QueueFigures;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.broker.task.Queues;
@@ -84,10 +87,28 @@ final class QueueChanges {
             response.setReset(reset(find(queues, request.getQueue()), request));
         } else if (request.hasRedrive()) {
             response.setRedrive(redrive(find(queues, request.getQueue()), request));
+        } else if (request.hasControl()) {
+            response.setControl(control(find(queues, request.getQueue()), request.getControl()));
         } else {
             require(queues.delete(request.getQueue(), request.getValidateOnly()));
         }
         return response.build();
+    }
+
+    private static ControlQueueResponse control(TaskQueue queue, ControlQueueRequest request) {
+        Controls wanted =
+                new Controls(
+                        request.hasPaused() ? request.getPaused() : queue.controls().paused(),
+                        request.hasRatePerSecond()
+                                ? Math.abs(request.getRatePerSecond())
+                                : queue.controls().ratePerSecond()); // -0 is no limit either
+        if (!request.getValidateOnly()) {
+            queue.control(wanted);
+        }
+        return ControlQueueResponse.newBuilder()
+                .setPaused(wanted.paused())
+                .setRatePerSecond(wanted.ratePerSecond())
+                .build();
     }
 
     private static PutQueueResponse put(

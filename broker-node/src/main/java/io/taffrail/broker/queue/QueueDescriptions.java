@@ -4,6 +4,7 @@ package io.taffrail.broker.queue;
 import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.QueueDescription;
 import io.taffrail.api.v1.QueuePartition;
+import io.taffrail.api.v1.QueueWorker;
 import io.taffrail.broker.task.QueueFigures;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.model.cluster.MetadataImage;
@@ -25,6 +26,9 @@ record QueueDescriptions(
                         .setQueue(name)
                         .setSettings(QueueRules.toProto(settings))
                         .setWorkerCount(figures.workers())
+                        .setPaused(figures.entry().controls().paused())
+                        .setRatePerSecond(figures.entry().controls().ratePerSecond())
+                        .setCancelledTotal(figures.entry().cancelled())
                         .setWaitingCount(figures.waiting())
                         .setDelayedCount(figures.delayed())
                         .setHeldCount(figures.held())
@@ -57,6 +61,16 @@ record QueueDescriptions(
         return DescribeQueueResponse.newBuilder()
                 .setQueue(queue)
                 .addAllPartitions(partitions.stream().map(this::of).toList())
+                .addAllWorkers(figures.firstWorkers().stream().map(QueueDescriptions::of).toList())
+                .build();
+    }
+
+    private static QueueWorker of(QueueFigures.Load worker) {
+        return QueueWorker.newBuilder()
+                .setName(worker.name())
+                .setHeldCount(worker.held())
+                .setLostCount(worker.lost())
+                .setMaxTasks(worker.places())
                 .build();
     }
 

@@ -8,6 +8,8 @@ import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.internal.v1.RedriveRange;
 import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ControlQueueResponse;
 import io.taffrail.api.v1.DeleteQueueRequest;
 import io.taffrail.api.v1.DeleteQueueResponse;
 import io.taffrail.api.v1.DescribeQueueRequest;
@@ -38,13 +40,15 @@ final class QueueMethods {
     private final QueueRouter router;
     private final TopicPositions topics;
     private final QueuePuts puts;
+    private final JobCalls jobs;
 
     /** Handler that may refuse its request at once. */
     private interface Handler<Q, R> {
         CompletableFuture<R> handle(Q request) throws RefusedException;
     }
 
-    QueueMethods(QueueRouter router, TopicPositions topics, QueuePuts puts) {
+    QueueMethods(QueueRouter router, TopicPositions topics, QueuePuts puts, JobCalls jobs) {
+        this.jobs = jobs;
         this.router = router;
         this.topics = topics;
         this.puts = puts;
@@ -57,6 +61,9 @@ final class QueueMethods {
                 unary(QueueServiceGrpc.getListQueuesMethod(), this::list),
                 unary(QueueServiceGrpc.getDescribeQueueMethod(), this::describe),
                 unary(QueueServiceGrpc.getRedriveMethod(), this::redrive),
+                unary(QueueServiceGrpc.getListTasksMethod(), jobs::list),
+                unary(QueueServiceGrpc.getChangeTasksMethod(), jobs::change),
+                unary(QueueServiceGrpc.getControlQueueMethod(), this::control),
                 unary(QueueServiceGrpc.getResetQueueMethod(), this::reset),
                 unary(QueueServiceGrpc.getDeleteQueueMethod(), this::delete));
     }
@@ -119,6 +126,14 @@ final class QueueMethods {
                                                                 .setEnds(ends)))
                 .thenCompose(range -> router.ask(question.setRedrive(range).build()))
                 .thenApply(QueueResponse::getRedrive);
+    }
+
+    private CompletableFuture<ControlQueueResponse> control(ControlQueueRequest request)
+            throws RefusedException {
+        QueueRules.check(request);
+        router.requireLevelOfJobs();
+        return router.askPatiently(about(request.getQueue()).setControl(request).build())
+                .thenApply(QueueResponse::getControl);
     }
 
     private static StartPosition at(Anchor anchor) {

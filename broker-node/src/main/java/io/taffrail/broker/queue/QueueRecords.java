@@ -3,20 +3,27 @@ package io.taffrail.broker.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.ImmutableLongArray;
 import com.google.protobuf.ByteString;
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredCursor;
 import io.taffrail.api.internal.v1.StoredHolder;
+import io.taffrail.api.internal.v1.StoredLastDue;
 import io.taffrail.api.internal.v1.StoredOpenTask;
 import io.taffrail.api.internal.v1.StoredPage;
 import io.taffrail.api.internal.v1.StoredQueue;
+import io.taffrail.api.internal.v1.StoredRange;
 import io.taffrail.api.internal.v1.StoredReservation;
+import io.taffrail.api.internal.v1.StoredSkip;
 import io.taffrail.api.internal.v1.StoredTaskState;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.Controls;
 import io.taffrail.broker.task.Grant;
 import io.taffrail.broker.task.Holder;
+import io.taffrail.broker.task.Mark;
 import io.taffrail.broker.task.QueueRecord;
+import io.taffrail.broker.task.Range;
 import io.taffrail.broker.task.Reservation;
 import io.taffrail.broker.task.StoredTask;
 import io.taffrail.model.RefusedException;
@@ -30,7 +37,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.Set;
 
 /**
  * Encoding of queues in the topic {@code __groups}. Keys have a fixed layout, because compaction
@@ -40,12 +49,18 @@ import java.util.OptionalLong;
  *   'Q' name                                                        settings and totals
  *   'C' topic id (16 bytes), partition (4 bytes), name              a cursor
  *   'T' topic id (16 bytes), partition (4 bytes), page (4), name    open tasks
+ * 'R' topic id (16 bytes), partition (4 bytes), range (4), name    scheduled jobs
+ * 'L' topic id (16 bytes), partition (4 bytes), name               the last of them that was due
+ * 'S' topic id (16 bytes), partition (4 bytes), offset (8), name   a record to skip
  * </pre>
  */
 final class QueueRecords {
     private static final byte QUEUE = 'Q';
     private static final byte CURSOR = 'C';
     private static final byte TASKS = 'T';
+    private static final byte RANGE = 'R';
+    private static final byte LAST_DUE = 'L';
+    private static final byte SKIP = 'S';
 
     /** Size of the records at which a batch ends. */
     private static final int BATCH_BYTES = 1 << 20;
@@ -87,6 +102,21 @@ final class QueueRecords {
                     .put(name)
                     .array();
         }
+        if (record instanceof QueueRecord.OfRange range) {
+            return key(RANGE, range.partition(), Integer.BYTES + name.length)
+                    .putInt(range.number())
+                    .put(name)
+                    .array();
+        }
+        if (record instanceof QueueRecord.OfLastDue last) {
+            return key(LAST_DUE, last.partition(), name.length).put(name).array();
+        }
+        if (record instanceof QueueRecord.OfSkip skip) {
+            return key(SKIP, skip.partition(), Long.BYTES + name.length)
+                    .putLong(skip.offset())
+                    .put(name)
+                    .array();
+        }
         return ByteBuffer.allocate(1 + name.length).put(QUEUE).put(name).array();
     }
 
@@ -105,6 +135,24 @@ final class QueueRecords {
         if (record instanceof QueueRecord.OfPage page) {
             return page.value().map(tasks -> stored(tasks, featureLevel));
         }
+        if (record instanceof QueueRecord.OfRange range) {
+            return range.value().map(QueueRecords::stored);
+        }
+        if (record instanceof QueueRecord.OfLastDue last) {
+            return last.value()
+                    .map(
+                            mark ->
+                                    StoredLastDue.newBuilder()
+                                            .setDueMs(mark.dueMs())
+                                            .setOffset(mark.offset())
+                                            .build());
+        }
+        if (record instanceof QueueRecord.OfSkip skip) {
+            return skip.leaderEpoch().stream()
+                    .<com.google.protobuf.Message>mapToObj(
+                            epoch -> StoredSkip.newBuilder().setLeaderEpoch(epoch).build())
+                    .findAny();
+        }
         return ((QueueRecord.OfQueue) record)
                 .value()
                 .map(
@@ -113,6 +161,9 @@ final class QueueRecords {
                                         .setSettings(QueueRules.toProto(entry.settings()))
                                         .setDead(entry.dead())
                                         .setExpired(entry.expired())
+                                        .setCancelled(entry.cancelled())
+                                        .setPaused(entry.controls().paused())
+                                        .setRatePerSecond(entry.controls().ratePerSecond())
                                         .setDeadExpired(
                                                 featureLevel < FeatureLevel.EXPIRED_LETTERS
                                                         ? 0
@@ -130,6 +181,17 @@ final class QueueRecords {
         cursor.seen().endOffset().ifPresent(stored::setEndOffset);
         cursor.limit().ifPresent(stored::setLimit);
         cursor.reservation().map(QueueRecords::stored).ifPresent(stored::setReservation);
+        return stored.build();
+    }
+
+    private static StoredRange stored(QueueRecord.Marks marks) {
+        StoredRange.Builder stored =
+                StoredRange.newBuilder()
+                        .setGenerationEpoch(marks.generation().epoch())
+                        .setGenerationNumber(marks.generation().number())
+                        .setBaseOffset(marks.range().baseOffset())
+                        .setLeaderEpoch(marks.range().leaderEpoch());
+        marks.range().packed().forEach(stored::addMarks);
         return stored.build();
     }
 
@@ -197,24 +259,57 @@ final class QueueRecords {
                     new QueueRecord.OfQueue(
                             name, Optional.of(entry(name, StoredQueue.parseFrom(value)))));
         }
-        if (kind != CURSOR && kind != TASKS) {
+        if (!Set.of(CURSOR, TASKS, RANGE, LAST_DUE, SKIP).contains(kind)) {
             return Optional.empty();
         }
         PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
-        if (kind == CURSOR) {
-            return Optional.of(
-                    new QueueRecord.OfCursor(
-                            UTF_8.decode(rest).toString(),
-                            partition,
-                            Optional.of(cursor(StoredCursor.parseFrom(value)))));
-        }
-        int number = rest.getInt();
+        int number = kind == TASKS || kind == RANGE ? rest.getInt() : 0;
+        long offset = kind == SKIP ? rest.getLong() : 0;
+        String name = UTF_8.decode(rest).toString();
         return Optional.of(
-                new QueueRecord.OfPage(
-                        UTF_8.decode(rest).toString(),
-                        partition,
-                        number,
-                        Optional.of(page(StoredPage.parseFrom(value)))));
+                switch (kind) {
+                    case CURSOR ->
+                            new QueueRecord.OfCursor(
+                                    name,
+                                    partition,
+                                    Optional.of(cursor(StoredCursor.parseFrom(value))));
+                    case TASKS ->
+                            new QueueRecord.OfPage(
+                                    name,
+                                    partition,
+                                    number,
+                                    Optional.of(page(StoredPage.parseFrom(value))));
+                    case RANGE ->
+                            new QueueRecord.OfRange(
+                                    name,
+                                    partition,
+                                    number,
+                                    Optional.of(marks(StoredRange.parseFrom(value))));
+                    case LAST_DUE ->
+                            new QueueRecord.OfLastDue(
+                                    name,
+                                    partition,
+                                    Optional.of(mark(StoredLastDue.parseFrom(value))));
+                    default ->
+                            new QueueRecord.OfSkip(
+                                    name,
+                                    partition,
+                                    offset,
+                                    OptionalInt.of(StoredSkip.parseFrom(value).getLeaderEpoch()));
+                });
+    }
+
+    private static QueueRecord.Marks marks(StoredRange stored) {
+        return new QueueRecord.Marks(
+                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                new Range(
+                        stored.getBaseOffset(),
+                        stored.getLeaderEpoch(),
+                        ImmutableLongArray.copyOf(stored.getMarksList())));
+    }
+
+    private static Mark mark(StoredLastDue stored) {
+        return new Mark(stored.getDueMs(), stored.getOffset());
     }
 
     private static QueueRecord.Entry entry(String name, StoredQueue stored) throws IOException {
@@ -223,7 +318,9 @@ final class QueueRecords {
                     QueueRules.toModel(name, stored.getSettings()),
                     stored.getDead(),
                     stored.getExpired(),
-                    stored.getDeadExpired());
+                    stored.getDeadExpired(),
+                    stored.getCancelled(),
+                    new Controls(stored.getPaused(), stored.getRatePerSecond()));
         } catch (RefusedException e) {
             throw new IOException("the stored settings of queue " + name + " are invalid", e);
         }

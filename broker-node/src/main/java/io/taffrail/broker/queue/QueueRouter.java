@@ -54,6 +54,14 @@ final class QueueRouter {
                 LowFeatureLevel.refusal(cluster.image(), FeatureLevel.QUEUES, "work queues"));
     }
 
+    void requireLevelOfJobs() throws RefusedException {
+        QueueChanges.require(
+                LowFeatureLevel.refusal(
+                        cluster.image(),
+                        FeatureLevel.SINGLE_JOBS,
+                        "single jobs, pauses and rate limits of queues"));
+    }
+
     /** Asks once. */
     CompletableFuture<QueueResponse> ask(QueueRequest request) {
         return Failures.unlessRefused(

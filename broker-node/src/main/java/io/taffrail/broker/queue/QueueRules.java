@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queue;
 
+import io.taffrail.api.v1.ChangeTasksRequest;
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ListTasksRequest;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.api.v1.TaskName;
 import io.taffrail.api.v1.TaskRetry;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.broker.coordinator.GroupRules;
@@ -11,6 +15,7 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.group.DeadTopics;
 import java.time.Duration;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
@@ -24,6 +29,8 @@ final class QueueRules {
 
     private static final int MAX_NAME_CHARACTERS = 185; // with ".dead", that of a topic
     private static final int MAX_OUTCOMES = 10_000;
+    private static final int MAX_WORKER_NAME_BYTES = 255;
+    private static final int MAX_NAMED_JOBS = 100;
     private static final int MAX_OPEN = 100_000;
     private static final long MAX_PAUSE_MS = Duration.ofDays(365).toMillis();
     private static final int MIN_MESSAGE_BYTES = 128 << 10;
@@ -43,6 +50,10 @@ final class QueueRules {
     static void check(WorkRequest request) throws RefusedException {
         checkName(request.getQueue());
         within(0, request.getMaxTasks(), MAX_TASKS, "max_tasks");
+        require(
+                request.getNameBytes().size() <= MAX_WORKER_NAME_BYTES,
+                "name",
+                "must have at most %d bytes".formatted(MAX_WORKER_NAME_BYTES));
         require(
                 request.getMaxMessageBytes() == 0
                         || request.getMaxMessageBytes() >= MIN_MESSAGE_BYTES,
@@ -68,6 +79,57 @@ final class QueueRules {
         for (TaskRetry retry : request.getRetryList()) {
             within(0, retry.getDelayMs(), MAX_PAUSE_MS, "retry.delay_ms");
         }
+    }
+
+    static void check(ListTasksRequest request) throws RefusedException {
+        checkName(request.getQueue());
+        checkJobs(request.getTasksList());
+        require(
+                request.getTasksCount() == 0
+                        || (request.getStatesCount() == 0
+                                && request.getPageSize() == 0
+                                && request.getPageToken().isEmpty()),
+                "tasks",
+                "excludes states, page_size and page_token");
+        require(
+                JobAnswers.UNFINISHED.containsAll(request.getStatesList()),
+                "states",
+                "may be unread, delayed, waiting, held, dying and dead. Finished jobs are not listed");
+    }
+
+    static void check(ChangeTasksRequest request) throws RefusedException {
+        checkName(request.getQueue());
+        checkJobs(request.getTasksList());
+        require(request.getTasksCount() > 0, "tasks", "is required");
+        require(
+                JobAnswers.toModel(request.getAction()).isPresent(),
+                "action",
+                "must be cancel, retry, redrive or discard");
+    }
+
+    private static void checkJobs(List<TaskName> names) throws RefusedException {
+        require(
+                names.size() <= MAX_NAMED_JOBS,
+                "tasks",
+                "there may be %d, but there are %d".formatted(MAX_NAMED_JOBS, names.size()));
+        for (TaskName name : names) {
+            checkTopic(name.getTopic(), "tasks.topic");
+            within(0, name.getPartition(), Integer.MAX_VALUE, "tasks.partition");
+            within(0, name.getOffset(), Long.MAX_VALUE - 1, "tasks.offset");
+        }
+    }
+
+    static void check(ControlQueueRequest request) throws RefusedException {
+        checkName(request.getQueue());
+        double rate = request.getRatePerSecond();
+        require(
+                request.hasPaused() || request.hasRatePerSecond(),
+                "paused",
+                "this or rate_per_second is required");
+        require(
+                rate == 0 || (rate >= 0.00001 && rate <= 1_000_000),
+                "rate_per_second",
+                "must be 0.00001 to 1000000, or 0 for no limit");
     }
 
     static void checkStart(StartPosition start, String field) throws RefusedException {

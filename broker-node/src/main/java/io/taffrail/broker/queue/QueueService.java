@@ -116,7 +116,8 @@ public final class QueueService {
                         new QueueMethods(
                                         router,
                                         topics,
-                                        new QueuePuts(router, routes, topics, environment))
+                                        new QueuePuts(router, routes, topics, environment),
+                                        new JobCalls(router, environment))
                                 .definitions());
         methods.add(
                 ServerMethodDefinition.create(

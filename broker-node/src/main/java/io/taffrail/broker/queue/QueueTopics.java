@@ -28,11 +28,7 @@ final class QueueTopics {
 
     /** Returns the time for which the topic keeps a record, or empty if that is unlimited. */
     static OptionalLong retentionMs(TopicImage topic, TopicDefaults defaults) {
-        long ms =
-                Long.parseLong(
-                        defaults.effective(topic.topic().configs(), TopicSetting.RETENTION_MS)
-                                .strip());
-        return ms < 0 ? OptionalLong.empty() : OptionalLong.of(ms);
+        return defaults.retentionMs(topic.topic().configs());
     }
 
     /** Returns why a topic would delete records that a queue with this delay has not finished. */

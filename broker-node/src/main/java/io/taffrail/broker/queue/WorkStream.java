@@ -210,6 +210,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
                         .setTopic(topic)
                         .setMaxTasks(room)
                         .setMaxBytes(messageBytes - RESERVED_BYTES)
+                        .setName(request.getName())
                         .setEnds(ends);
         ask(question().setPoll(poll), answer -> onPolled(answer.getPoll()));
     }

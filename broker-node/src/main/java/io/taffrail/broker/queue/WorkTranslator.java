@@ -38,7 +38,8 @@ final class WorkTranslator {
                 poll.getMaxTasks(),
                 poll.getMaxBytes(),
                 resume.received(),
-                poll.getEnds());
+                poll.getEnds(),
+                poll.getName());
     }
 
     static QueueResponse toProto(String queue, Delivery delivery) {

@@ -26,6 +26,7 @@ final class Dealing {
     private final QueueMemory.Account records;
     private final Reservations reservations;
     private final InheritedReservations inherited;
+    private final Throttle throttle = new Throttle();
 
     Dealing(
             TaskTable table,
@@ -69,6 +70,11 @@ final class Dealing {
     /** Answers the polls for which there is news, or which have waited long enough. */
     List<Delivery> deal(long nowMs) {
         inherited.holdRead(nowMs);
+        throttle.fill(table.controls(), nowMs);
+        feeding.passOn();
+        if (!workers.all().isEmpty() && !table.controls().paused()) {
+            feeding.openDue();
+        }
         Map<Worker, Hand> hands = hands();
         endWithholding(nowMs);
         reservations.fulfilled(nowMs).forEach(lane -> giveReserved(lane, hands, nowMs));
@@ -161,6 +167,7 @@ final class Dealing {
         TaskRecord record = task.record;
         Worker worker = hand.seat.worker;
         table.hold(task, worker, grant, nowMs);
+        throttle.onTask();
         hand.tasks.add(new Dealt(task.id(), record, task.attempts));
         worker.soleGrant = worker.seats.size() == 1 ? grant : Grant.NONE;
         worker.maxBytes = hand.seat.poll.maxBytes();
@@ -179,7 +186,7 @@ final class Dealing {
     private void fill(Collection<Hand> hands, long nowMs) {
         NavigableSet<Hand> open = new TreeSet<>(Hand.LEAST_LOADED);
         hands.stream().filter(hand -> hasRoom(hand.seat)).forEach(open::add);
-        while (!open.isEmpty()) {
+        while (!open.isEmpty() && throttle.allowsATask()) {
             Task task = table.nextFor(open.first().seat.worker);
             if (task == null) {
                 if (!feeding.openNext()) {

@@ -70,10 +70,58 @@ final class Feeding {
         return stocked.stream().anyMatch(supply -> supply.size() > Pages.TASKS);
     }
 
+    /**
+     * Lets the cursors pass the skipped and scheduled records that they could not pass when these
+     * were read.
+     */
+    void passOn() {
+        for (Supply next = nextToPass(); next != null; next = nextToPass()) {
+            afterChange(next);
+        }
+    }
+
+    private Supply nextToPass() {
+        for (Supply supply : stocked) {
+            if (table.mayPass(supply.lane, supply.first())) {
+                return supply;
+            }
+        }
+        return null;
+    }
+
+    /** Returns whether a cursor waits for memory to mark a record. */
+    boolean awaitsMemory() {
+        return !table.hasRoomBesideTasks()
+                && supplies.values().stream()
+                        .anyMatch(supply -> unmarkedDueMs(supply) > table.wallMs());
+    }
+
+    private long unmarkedDueMs(Supply supply) {
+        TaskRecord first = supply.first();
+        return first != null && table.isScheduled(supply.lane, first)
+                ? first.dueMs()
+                : supply.unmarkedDueMs;
+    }
+
+    /**
+     * Opens tasks for the scheduled jobs that are due. A burst takes half of the places, unless
+     * workers would wait (Q19).
+     */
+    void openDue() {
+        for (Lane lane : table.lanes().values()) {
+            while (lane.schedule.nextDueMs() <= table.wallMs()
+                    && table.hasPlace(lane)
+                    && (lane.open.size() < table.settings().maxOpen() / 2
+                            || lane.unloaded.size() + table.readyCount() < Pages.TASKS)) {
+                table.openAside(lane, lane.schedule.takeNext());
+            }
+        }
+    }
+
     /** Opens one task, in the next lane that has a record and a place for it. Returns if it did. */
     boolean openNext() {
         for (Supply supply : stocked) {
-            if (!isBlocked(supply, supply.first().appendTimeMs())) {
+            if (!isBlocked(supply)) {
                 open(supply.lane);
                 return true;
             }
@@ -104,17 +152,31 @@ final class Feeding {
                         .isPresent();
     }
 
+    private boolean isBlocked(Supply supply) {
+        return isBlocked(supply, supply.first().appendTimeMs())
+                || table.isScheduled(supply.lane, supply.first());
+    }
+
     private boolean isBlocked(Supply supply, long appendTimeMs) {
         long delayMs = supply.lane.delayMs(table.settings());
         return !table.hasPlace(supply.lane)
                 || (delayMs > 0 && table.wallMs() - appendTimeMs < delayMs);
     }
 
-    /** Lets the cursor pass offsets without records, such as those of aborted transactions. */
+    /**
+     * Lets the cursor pass offsets without records, such as those of aborted transactions, and
+     * records that need no task.
+     */
     private void afterChange(Supply supply) {
+        while (supply.first() != null && table.mayPass(supply.lane, supply.first())) {
+            table.pass(supply.lane, supply.take());
+        }
         if (supply.first() != null) {
             stocked.add(supply);
-        } else if (!supply.end().equals(supply.lane.cursor().position())) {
+            return;
+        }
+        stocked.remove(supply);
+        if (!supply.end().equals(supply.lane.cursor().position())) {
             table.countCompacted(supply.lane, supply.end().offset());
             supply.lane.advance(supply.end());
             table.markChanged(supply.lane);
@@ -184,8 +246,10 @@ final class Feeding {
     private void dropBlocked() {
         for (Supply supply : List.copyOf(stocked)) {
             long appendTimeMs = supply.first().appendTimeMs();
-            if (isBlocked(supply, appendTimeMs)) {
+            if (isBlocked(supply)) {
+                long dueMs = unmarkedDueMs(supply);
                 restart(supply);
+                supply.unmarkedDueMs = dueMs;
                 supply.delayedAppendMs = OptionalLong.of(appendTimeMs);
             }
         }
@@ -193,6 +257,7 @@ final class Feeding {
 
     private boolean readsOn(Supply supply) {
         return supply.needsMore(supplies.size())
+                && (supply.unmarkedDueMs <= table.wallMs() || table.hasRoomBesideTasks())
                 && !isBlocked(supply, supply.delayedAppendMs.orElse(0))
                 && (memory.hasRoomFor(1) || (stocked.isEmpty() && table.readyCount() == 0));
     }
@@ -333,6 +398,7 @@ final class Feeding {
                 lane.open.headMap(offset).values().stream()
                         .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
                         .toList());
+        table.expireScheduled(lane, 0, offset);
         if (offset > lane.offset()) {
             table.countDeleted(lane, offset);
             lane.advance(new LogPosition(offset, OptionalInt.empty()));
@@ -349,7 +415,7 @@ final class Feeding {
 
     /** Decides about a task although the cursor's position is in the log. */
     private void endDoubt(Supply supply, Supply.Doubt doubt) {
-        if (doubt.isReplaced()) {
+        if (doubt.isReplaced() && doubt.offset() < supply.lane.offset()) {
             truncate(supply, new LogPosition(doubt.offset(), OptionalInt.empty()));
         } else {
             table.expire(supply.lane.open.subMap(doubt.offset(), doubt.offset() + 1).values());
@@ -364,14 +430,14 @@ final class Feeding {
     private void truncate(Supply supply, LogPosition diverging) {
         Lane lane = supply.lane;
         lane.forgetCensus();
+        int epoch = diverging.leaderEpoch().orElse(Integer.MAX_VALUE);
         long offset =
-                lane.open.values().stream()
-                        .filter(
-                                task ->
-                                        task.leaderEpoch
-                                                > diverging.leaderEpoch().orElse(Integer.MAX_VALUE))
+                lane.open.headMap(lane.offset()).values().stream()
+                        .filter(task -> task.leaderEpoch > epoch)
                         .mapToLong(task -> task.offset)
-                        .reduce(diverging.offset(), Math::min);
+                        .reduce(
+                                Math.min(diverging.offset(), lane.schedule.firstOffsetAfter(epoch)),
+                                Math::min);
         if (offset >= lane.offset()) { // only records that were read ahead may be gone
             if (lane.cursor().position().isAfter(diverging)) {
                 lane.advance(
@@ -379,7 +445,7 @@ final class Feeding {
                                 lane.offset(), OptionalInt.empty())); // the log lacks its epoch
             }
         } else {
-            table.expire(lane.open.tailMap(offset).values());
+            table.expire(lane, offset, lane.offset());
             lane.rewind(
                     lane.cursor().generation(),
                     offset == diverging.offset()

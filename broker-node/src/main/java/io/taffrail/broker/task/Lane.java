@@ -16,7 +16,10 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Partition of a queue's topic or of its dead topic: the cursor, and the open tasks below it. */
+/**
+ * Partition of a queue's topic or of its dead topic: the cursor, and the unfinished jobs below it.
+ * A task at or above the cursor has a skip (Q21).
+ */
 final class Lane {
     /** Estimate of its heap, with that of its first page, which is reserved (Q8). */
     static final int BYTES = 1_024 + Pages.TASKS * Task.BYTES;
@@ -26,6 +29,8 @@ final class Lane {
     final PartitionId partition;
     final NavigableMap<Long, Task> open = new TreeMap<>();
     final Pages pages = new Pages();
+    final Schedule schedule;
+    final Skips skips;
 
     /** Open task with the highest offset of each key (Q7). */
     final Map<Long, Task> lastOfKey = new HashMap<>();
@@ -48,7 +53,9 @@ final class Lane {
     /**
      * @param isStored whether the log has this cursor
      */
-    Lane(PartitionId partition, Cursor cursor, boolean isStored) {
+    Lane(PartitionId partition, Cursor cursor, boolean isStored, QueueMemory.Account memory) {
+        this.schedule = new Schedule(memory);
+        this.skips = new Skips(memory);
         this.partition = partition;
         this.cursor = cursor;
         this.surveyedOffset = cursor.position().offset();
@@ -89,11 +96,13 @@ final class Lane {
 
     QueueFigures.Partition figures() {
         return new QueueFigures.Partition(
-                partition,
-                cursor,
-                open.isEmpty() ? offset() : open.firstKey(),
-                open.size(),
-                census);
+                partition, cursor, unfinishedOffset(), open.size() + schedule.size(), census);
+    }
+
+    private long unfinishedOffset() {
+        return Math.min(
+                Math.min(offset(), schedule.firstOffsetAfter(Integer.MIN_VALUE)),
+                open.isEmpty() ? Long.MAX_VALUE : open.firstKey());
     }
 
     /** Returns since when its unfinished records are due. Visits all open tasks. */
@@ -103,7 +112,7 @@ final class Lane {
                 census.end().offset() <= limit()
                         ? census.earliestDueMs(offset())
                         : OptionalLong.empty();
-        long knownMs = unreadMs.orElse(Long.MAX_VALUE);
+        long knownMs = Math.min(unreadMs.orElse(Long.MAX_VALUE), schedule.nextDueMs());
         long undated = unreadMs.isPresent() ? Math.max(offset(), census.end().offset()) : offset();
         for (Task task : open.values()) {
             if (task.scheduledMs == 0) {
@@ -146,7 +155,11 @@ final class Lane {
                 && read.from().equals(census.end())
                 && found.next().offset() > read.from().offset()
                 && !mayMeetCompaction()) {
-            census = census.with(found, delayMs(settings));
+            List<TaskRecord> jobs =
+                    found.records().stream()
+                            .filter(record -> !skips.has(record.offset(), record.leaderEpoch()))
+                            .toList();
+            census = census.with(new Read.Records(jobs, found.next()), delayMs(settings));
             return true;
         }
         return false;
@@ -250,13 +263,23 @@ final class Lane {
 
     /** Adds the records of all changes, in an order of which every beginning is safe (Q1). */
     void takeRecords(String queue, List<QueueRecord> records) {
+        skips.takeRevoked(queue, partition, records);
         rewound.ifPresent(first -> write(queue, first, records));
         rewound = Optional.empty();
         pages.takeChanged(
                 cursor.generation(),
                 (number, page) ->
                         records.add(new QueueRecord.OfPage(queue, partition, number, page)));
+        schedule.takeRecords(queue, partition, cursor.generation(), records);
+        if (!skips.isEmpty()) {
+            skips.takeAdded(queue, partition, records);
+        }
         write(queue, cursor, records);
+        if (!skips.isEmpty()) {
+            // The end of a redrive takes the cursor back to its first unfinished letter.
+            skips.takePassed(
+                    queue, partition, isOfDeadTopic() ? unfinishedOffset() : offset(), records);
+        }
     }
 
     private void write(String queue, Cursor value, List<QueueRecord> records) {
@@ -266,12 +289,14 @@ final class Lane {
         }
     }
 
-    /** Adds the records that delete this lane. No task may be open. */
+    /** Adds the records that delete this lane. No job may be unfinished below its cursor. */
     void takeDeletion(String queue, List<QueueRecord> records) {
         records.add(new QueueRecord.OfCursor(queue, partition, Optional.empty()));
         pages.takeChanged(
                 cursor.generation(),
                 (number, page) ->
                         records.add(new QueueRecord.OfPage(queue, partition, number, page)));
+        schedule.takeRecords(queue, partition, cursor.generation(), records);
+        skips.takePassed(queue, partition, Long.MAX_VALUE, records);
     }
 }

@@ -4,6 +4,7 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogPosition;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.SortedMap;
@@ -16,7 +17,7 @@ import java.util.function.Consumer;
  * There is at most one for each partition that exists.
  */
 final class LeftLetters {
-    private record Left(String queue, long offset) {}
+    private record Left(String queue, long offset, Map<Long, Integer> skips) {}
 
     private final SortedMap<PartitionId, Left> places = new TreeMap<>();
     private final Consumer<QueueRecord> log;
@@ -26,14 +27,20 @@ final class LeftLetters {
     }
 
     /** Takes a stored cursor that has no queue. Deletes it unless it is in a dead topic. */
-    void add(String queue, PartitionId partition, QueueRecord.Cursor cursor) {
+    void add(
+            String queue,
+            PartitionId partition,
+            QueueRecord.Cursor cursor,
+            Map<Long, Integer> skips) {
         if (cursor.limit().isEmpty()) {
-            delete(queue, partition);
+            delete(new Left(queue, 0, skips), partition);
             return;
         }
-        Left former = places.put(partition, new Left(queue, cursor.redriveOffset()));
+        Left former =
+                places.put(
+                        partition, new Left(queue, cursor.redriveOffset(), new TreeMap<>(skips)));
         if (former != null) {
-            delete(former.queue, partition);
+            delete(former, partition);
         }
     }
 
@@ -58,12 +65,27 @@ final class LeftLetters {
     void removeIf(BiPredicate<String, PartitionId> which) {
         for (PartitionId partition : List.copyOf(places.keySet())) {
             if (which.test(places.get(partition).queue, partition)) {
-                delete(places.remove(partition).queue, partition);
+                delete(places.remove(partition), partition);
             }
         }
     }
 
-    private void delete(String queue, PartitionId partition) {
-        log.accept(new QueueRecord.OfCursor(queue, partition, Optional.empty()));
+    /** Returns the letters that a deleted queue has discarded or run singly. */
+    Map<Long, Integer> skips(String queue, PartitionId partition) {
+        return find(queue, partition).map(any -> places.get(partition).skips).orElse(Map.of());
+    }
+
+    private void delete(Left left, PartitionId partition) {
+        log.accept(new QueueRecord.OfCursor(left.queue, partition, Optional.empty()));
+        deleteSkips(left.queue, partition, left.skips);
+    }
+
+    void deleteSkips(String queue, PartitionId partition, Map<Long, Integer> skips) {
+        skips.keySet()
+                .forEach(
+                        offset ->
+                                log.accept(
+                                        new QueueRecord.OfSkip(
+                                                queue, partition, offset, OptionalInt.empty())));
     }
 }

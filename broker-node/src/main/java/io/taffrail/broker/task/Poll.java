@@ -10,6 +10,19 @@ package io.taffrail.broker.task;
  * @param maxBytes limit for the records of one delivery
  * @param received last grant that the stream has received, or that it resumes after (Q4)
  * @param ends whether the stream takes no new tasks, and waits until the worker holds none
+ * @param name name by which operators know the worker, or an empty text
  */
 public record Poll(
-        Holder holder, long stream, int maxTasks, int maxBytes, Grant received, boolean ends) {}
+        Holder holder,
+        long stream,
+        int maxTasks,
+        int maxBytes,
+        Grant received,
+        boolean ends,
+        String name) {
+    /** Creates the poll of a worker without a name. */
+    public Poll(
+            Holder holder, long stream, int maxTasks, int maxBytes, Grant received, boolean ends) {
+        this(holder, stream, maxTasks, maxBytes, received, ends, "");
+    }
+}

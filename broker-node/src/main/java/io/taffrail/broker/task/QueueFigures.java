@@ -9,8 +9,8 @@ import java.util.Optional;
 /**
  * State of a queue, for operators.
  *
- * @param waiting open tasks that wait for a worker, or for their key
- * @param delayed open tasks that wait for their time
+ * @param waiting jobs that wait for a worker, or for their key
+ * @param delayed jobs that wait for their time
  * @param longestDelayMs least retention with which the delayed tasks of its topic reach their time
  * @param obstacle reason why records are not taken, or dead letters not stored
  */
@@ -19,6 +19,7 @@ public record QueueFigures(
         List<Partition> partitions,
         Map<PartitionId, Due> due,
         int workers,
+        List<Load> firstWorkers,
         int waiting,
         int delayed,
         int held,
@@ -29,6 +30,7 @@ public record QueueFigures(
      * Progress in one partition.
      *
      * @param unfinishedOffset offset below which all records are finished
+     * @param open number of open tasks and scheduled jobs
      */
     public record Partition(
             PartitionId id,
@@ -49,4 +51,7 @@ public record QueueFigures(
      * @param undatedOffset first offset whose record counts as due {@code delayMs} after its append
      */
     public record Due(long knownMs, long undatedOffset, long delayMs) {}
+
+    /** Worker with the numbers of its tasks. */
+    public record Load(String name, int held, int lost, int places) {}
 }

@@ -47,6 +47,11 @@ public final class QueueMemory {
             return usedBytes + bytes <= (share.limitBytes - othersBytes) / 2;
         }
 
+        /** Returns whether the account could grow by this part of its size. */
+        boolean mayGrowBy(double part) {
+            return hasRoomFor((long) (usedBytes * part));
+        }
+
         /** Counts memory, also above the limit. A negative number returns it. */
         void add(long bytes) {
             usedBytes += bytes;

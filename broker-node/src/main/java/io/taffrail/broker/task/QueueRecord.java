@@ -5,6 +5,7 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogPosition;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /** Record of a queue in the coordinator's log. An empty value deletes its key. */
@@ -19,6 +20,15 @@ public sealed interface QueueRecord {
     record OfPage(String queue, PartitionId partition, int number, Optional<Page> value)
             implements QueueRecord {}
 
+    record OfRange(String queue, PartitionId partition, int number, Optional<Marks> value)
+            implements QueueRecord {}
+
+    record OfLastDue(String queue, PartitionId partition, Optional<Mark> value)
+            implements QueueRecord {}
+
+    record OfSkip(String queue, PartitionId partition, long offset, OptionalInt leaderEpoch)
+            implements QueueRecord {}
+
     /**
      * Settings and totals of a queue.
      *
@@ -26,7 +36,13 @@ public sealed interface QueueRecord {
      * @param expired number of offsets that were deleted before they were finished (Q12)
      * @param deadExpired number of dead letters that were deleted before a redrive
      */
-    record Entry(QueueSettings settings, long dead, long expired, long deadExpired) {}
+    record Entry(
+            QueueSettings settings,
+            long dead,
+            long expired,
+            long deadExpired,
+            long cancelled,
+            Controls controls) {}
 
     /**
      * Progress in a partition. Each record below it is open or finished.
@@ -84,4 +100,7 @@ public sealed interface QueueRecord {
 
     /** Open tasks. They count only in the cursor's generation, and below its position. */
     record Page(Grant generation, List<StoredTask> tasks) {}
+
+    /** Scheduled jobs. They count where the tasks of a page would. */
+    record Marks(Grant generation, Range range) {}
 }

@@ -2,6 +2,8 @@
 package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -14,7 +16,39 @@ public final class QueueTable {
     static final class Stored {
         Optional<QueueRecord.Entry> entry = Optional.empty();
         final SortedMap<PartitionId, QueueRecord.Cursor> cursors = new TreeMap<>();
-        final SortedMap<PartitionId, SortedMap<Integer, QueueRecord.Page>> pages = new TreeMap<>();
+        final SortedMap<PartitionId, Parts> parts = new TreeMap<>();
+
+        Parts of(PartitionId partition) {
+            return parts.computeIfAbsent(partition, any -> new Parts());
+        }
+    }
+
+    /** Records of a queue in one partition, except its cursor. */
+    static final class Parts {
+        final SortedMap<Integer, QueueRecord.Page> pages = new TreeMap<>();
+        final SortedMap<Integer, QueueRecord.Marks> ranges = new TreeMap<>();
+        final SortedMap<Long, Integer> skips = new TreeMap<>();
+        Optional<Mark> lastDue = Optional.empty();
+
+        /** Adds the records that delete all but the skips. */
+        void deleteTasks(String queue, PartitionId partition, List<QueueRecord> records) {
+            pages.keySet()
+                    .forEach(
+                            number ->
+                                    records.add(
+                                            new QueueRecord.OfPage(
+                                                    queue, partition, number, Optional.empty())));
+            ranges.keySet()
+                    .forEach(
+                            number ->
+                                    records.add(
+                                            new QueueRecord.OfRange(
+                                                    queue, partition, number, Optional.empty())));
+            lastDue.ifPresent(
+                    any ->
+                            records.add(
+                                    new QueueRecord.OfLastDue(queue, partition, Optional.empty())));
+        }
     }
 
     private final SortedMap<String, Stored> queues = new TreeMap<>();
@@ -28,9 +62,21 @@ public final class QueueTable {
             stored.cursors.compute(
                     cursor.partition(), (key, before) -> cursor.value().orElse(null));
         } else if (record instanceof QueueRecord.OfPage page) {
-            stored.pages
-                    .computeIfAbsent(page.partition(), any -> new TreeMap<>())
+            stored.of(page.partition())
+                    .pages
                     .compute(page.number(), (key, before) -> page.value().orElse(null));
+        } else if (record instanceof QueueRecord.OfRange range) {
+            stored.of(range.partition())
+                    .ranges
+                    .compute(range.number(), (key, before) -> range.value().orElse(null));
+        } else if (record instanceof QueueRecord.OfLastDue last) {
+            stored.of(last.partition()).lastDue = last.value();
+        } else if (record instanceof QueueRecord.OfSkip skip) {
+            Map<Long, Integer> skips = stored.of(skip.partition()).skips;
+            skip.leaderEpoch()
+                    .ifPresentOrElse(
+                            epoch -> skips.put(skip.offset(), epoch),
+                            () -> skips.remove(skip.offset()));
         }
     }
 

@@ -9,6 +9,7 @@ import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -53,25 +54,20 @@ public final class Queues {
                 (partition, cursor) ->
                         queue.ifPresentOrElse(
                                 found ->
-                                        found.restore(
+                                        found.restore(partition, cursor, stored.of(partition), now),
+                                () ->
+                                        left.add(
+                                                name,
                                                 partition,
                                                 cursor,
-                                                stored.pages.getOrDefault(
-                                                        partition, Collections.emptySortedMap()),
-                                                now),
-                                () -> left.add(name, partition, cursor)));
-        stored.pages.forEach(
-                (partition, pages) -> {
+                                                stored.of(partition).skips)));
+        stored.parts.forEach(
+                (partition, parts) -> {
                     if (queue.isEmpty() || !stored.cursors.containsKey(partition)) {
-                        pages.keySet()
-                                .forEach(
-                                        number ->
-                                                pending.add(
-                                                        new QueueRecord.OfPage(
-                                                                name,
-                                                                partition,
-                                                                number,
-                                                                Optional.empty())));
+                        parts.deleteTasks(name, partition, pending);
+                    }
+                    if (!stored.cursors.containsKey(partition)) {
+                        left.deleteSkips(name, partition, parts.skips);
                     }
                 });
     }
@@ -107,13 +103,16 @@ public final class Queues {
                             "a queue with %d partitions".formatted(starts.size()),
                             "delete unused queues"));
         }
-        QueueRecord.Entry entry = new QueueRecord.Entry(settings, 0, 0, 0);
+        QueueRecord.Entry entry = new QueueRecord.Entry(settings, 0, 0, 0, 0, Controls.NONE);
         TaskQueue queue = new TaskQueue(name, entry, grants, accounts, now);
-        starts.forEach((partition, start) -> queue.start(partition, start, OptionalLong.empty()));
+        starts.forEach(
+                (partition, start) ->
+                        queue.start(partition, start, OptionalLong.empty(), Map.of()));
         deadEnds.forEach(
                 (partition, end) -> {
+                    Map<Long, Integer> skips = left.skips(name, partition);
                     LogPosition start = left.take(name, partition, end);
-                    queue.start(partition, start, OptionalLong.of(start.offset()));
+                    queue.start(partition, start, OptionalLong.of(start.offset()), skips);
                 });
         left.removeIf(
                 (former, partition) -> former.equals(name) || deadEnds.containsKey(partition));
@@ -138,7 +137,10 @@ public final class Queues {
         if (!validateOnly) {
             queues.remove(name)
                     .takeDeletion(pending)
-                    .forEach((partition, cursor) -> left.add(name, partition, cursor));
+                    .forEach(
+                            lane ->
+                                    left.add(
+                                            name, lane.partition, lane.cursor(), lane.skips.all()));
         }
         return Optional.empty();
     }

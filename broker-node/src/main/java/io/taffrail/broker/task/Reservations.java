@@ -79,6 +79,7 @@ final class Reservations {
 
     private boolean isValid(Reservation reservation) {
         return table.wallMs() < reservation.untilMs()
+                && table.controls().equals(Controls.NONE)
                 && workers.find(reservation.holder().workerId())
                         .filter(worker -> worker.soleGrant.equals(reservation.after()))
                         .filter(Reservations::mayGetATask)
@@ -113,6 +114,7 @@ final class Reservations {
 
     private boolean awaitsARecord(Lane lane) {
         return lane.reservation().isEmpty()
+                && table.controls().equals(Controls.NONE)
                 && lane.cursor().position().leaderEpoch().isPresent()
                 && lane.delayMs(table.settings()) == 0
                 && table.hasPlace(lane)

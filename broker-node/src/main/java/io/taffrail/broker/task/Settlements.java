@@ -30,7 +30,7 @@ final class Settlements {
         boolean wasLost = workers.onAnswer(id, principal);
         Lane lane = table.lanes().get(id.partition());
         if (lane == null
-                || id.offset() >= lane.offset()
+                || (id.offset() >= lane.offset() && !lane.skips.has(id.offset()))
                 || !id.grant().isAfter(lane.cursor().generation())) {
             return lost("the queue was reset, or the record is gone");
         }

@@ -33,4 +33,19 @@ public record StoredTask(
         /** The task ends when its dead letter is stored (Q10). */
         DYING
     }
+
+    /** Returns a task without a key that has had no attempt. */
+    static StoredTask untried(long offset, int leaderEpoch, long dueMs) {
+        return new StoredTask(
+                offset,
+                leaderEpoch,
+                0,
+                State.WAITING,
+                0,
+                0,
+                dueMs,
+                0,
+                Optional.empty(),
+                Grant.NONE);
+    }
 }

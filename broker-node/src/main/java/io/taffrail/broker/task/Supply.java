@@ -43,6 +43,12 @@ final class Supply {
     /** Append time of the record at the cursor, if that was dropped while it was delayed. */
     OptionalLong delayedAppendMs = OptionalLong.empty();
 
+    /**
+     * Due time of the record at the cursor, if that was dropped while it had no memory for its
+     * mark, or 0.
+     */
+    long unmarkedDueMs;
+
     Supply(Lane lane, QueueMemory.Account memory) {
         this.lane = lane;
         this.memory = memory;
@@ -76,6 +82,7 @@ final class Supply {
         count(record.heapBytes());
         end = record.next();
         delayedAppendMs = OptionalLong.empty();
+        unmarkedDueMs = 0;
     }
 
     /** Notes that there is no further record below {@code position}. */
@@ -96,6 +103,7 @@ final class Supply {
         end = lane.cursor().position();
         readOfCursor = Optional.empty();
         delayedAppendMs = OptionalLong.empty();
+        unmarkedDueMs = 0;
     }
 
     private void count(long bytes) {

@@ -31,6 +31,7 @@ public final class TaskQueue {
     private static final long BURIED_BYTES = 1 << 20;
 
     private static final long BURY_AGAIN_MS = 1_000;
+    private static final int DESCRIBED_WORKERS = 100;
 
     private final String name;
     private final Grants grants;
@@ -41,6 +42,7 @@ public final class TaskQueue {
     private final InheritedReservations inherited;
     private final Dealing dealing;
     private final Settlements settlements;
+    private final Jobs jobs;
     private final List<Lane> removed = new ArrayList<>();
     private QueueRecord.Entry stored;
     private int burials; // in flight
@@ -72,21 +74,20 @@ public final class TaskQueue {
         this.inherited = new InheritedReservations(table, workers, feeding, now.ms());
         this.dealing = new Dealing(table, workers, feeding, grants, inherited, memory.records());
         this.settlements = new Settlements(table, workers, grants);
+        this.jobs = new Jobs(table, workers, feeding, inherited);
     }
 
     /** Takes a partition from the log. Tasks that do not count there are deleted (Q1, Q13). */
-    void restore(
-            PartitionId partition,
-            Cursor cursor,
-            Map<Integer, QueueRecord.Page> pages,
-            Moment now) {
-        Lane lane = add(new Lane(partition, cursor, true));
+    void restore(PartitionId partition, Cursor cursor, QueueTable.Parts parts, Moment now) {
+        Lane lane = add(new Lane(partition, cursor, true, memory.tasks()));
+        lane.skips.restore(parts.skips);
         SortedMap<Long, Runnable> steps = new TreeMap<>();
-        pages.forEach(
+        parts.pages.forEach(
                 (number, page) -> {
                     for (StoredTask task : page.tasks()) {
                         if (!page.generation().equals(cursor.generation())
-                                || task.offset() >= lane.offset()
+                                || (task.offset() >= lane.offset()
+                                        && !lane.skips.has(task.offset(), task.leaderEpoch()))
                                 || steps.putIfAbsent(
                                                 task.offset(),
                                                 () -> table.restore(lane, number, task, now.ms()))
@@ -96,11 +97,26 @@ public final class TaskQueue {
                     }
                 });
         steps.values().forEach(Runnable::run);
+        lane.schedule.restore(
+                parts,
+                cursor.generation(),
+                mark -> mark.offset() >= lane.offset() || steps.containsKey(mark.offset()));
         inherited.restore(lane, now.ms());
     }
 
-    void start(PartitionId partition, LogPosition position, OptionalLong limit) {
-        add(new Lane(partition, new Cursor(grants.next(), position, limit, Seen.NOTHING), false));
+    /** Adds a partition, with the skips that the log has from a deleted queue. */
+    void start(
+            PartitionId partition,
+            LogPosition position,
+            OptionalLong limit,
+            Map<Long, Integer> skips) {
+        add(new Lane(
+                        partition,
+                        new Cursor(grants.next(), position, limit, Seen.NOTHING),
+                        false,
+                        memory.tasks()))
+                .skips
+                .restore(skips);
     }
 
     private Lane add(Lane lane) {
@@ -257,6 +273,25 @@ public final class TaskQueue {
         return table.settings();
     }
 
+    public Controls controls() {
+        return table.controls();
+    }
+
+    public void control(Controls wanted) {
+        table.controls(wanted);
+    }
+
+    /** Lets scheduled jobs wait without being tasks, once the feature level allows that (Q18). */
+    public void allowSchedules() {
+        table.allowMarks();
+    }
+
+    /** Returns the single jobs, as of this time. */
+    public Jobs jobs(Moment now) {
+        table.at(now.wallMs());
+        return jobs;
+    }
+
     /** Changes the settings. Returns why not, if a fixed one differs. */
     public Optional<LogFailure> alter(QueueSettings wanted) {
         Optional<LogFailure> refusal = refusalOf(wanted);
@@ -298,7 +333,7 @@ public final class TaskQueue {
                 .ifPresent(
                         lane -> {
                             inherited.beforeReset(lane);
-                            table.drop(lane.open.values());
+                            table.dropAll(lane);
                             lane.rewind(grants.next(), position);
                             table.markChanged(lane);
                             feeding.begin(lane);
@@ -308,7 +343,9 @@ public final class TaskQueue {
     /** Lets the dead letters that a redrive has not finished wait for another one. */
     public void endRedrive() {
         for (QueueFigures.Partition each : partitions()) {
-            if (each.unfinishedOffset() < each.cursor().limit().orElse(0)) {
+            if (each.cursor().limit().isPresent()
+                    && (each.open() > 0
+                            || each.unfinishedOffset() < each.cursor().limit().getAsLong())) {
                 reset(each.id(), new LogPosition(each.unfinishedOffset(), OptionalInt.empty()));
             }
         }
@@ -327,7 +364,7 @@ public final class TaskQueue {
         for (Lane lane : List.copyOf(table.lanes().values())) {
             if (isConfirmed && !present.contains(lane.partition)) {
                 table.countDeleted(lane, lane.seen().endOffset().orElse(0));
-                table.expire(lane.open.values());
+                table.expire(lane, 0, Long.MAX_VALUE);
                 remove(lane);
             }
         }
@@ -341,7 +378,11 @@ public final class TaskQueue {
     private void startNewPartitions() {
         while (!unstarted.isEmpty() && memory.tasks().hasRoomFor(Lane.BYTES)) {
             PartitionId partition = unstarted.keySet().iterator().next();
-            start(partition, new LogPosition(0, OptionalInt.empty()), unstarted.remove(partition));
+            start(
+                    partition,
+                    new LogPosition(0, OptionalInt.empty()),
+                    unstarted.remove(partition),
+                    Map.of());
         }
     }
 
@@ -366,7 +407,9 @@ public final class TaskQueue {
         Map<PartitionId, QueueFigures.Due> due = new TreeMap<>();
         for (Lane lane : lanes) {
             due.put(lane.partition, lane.due(settings()));
-            open += lane.open.size();
+            open += lane.open.size() + lane.schedule.size();
+            delayed += lane.schedule.size() - lane.schedule.countDue(table.wallMs());
+            longestDelayMs = Math.max(longestDelayMs, lane.schedule.longestDelayMs(table.wallMs()));
             for (Task task : lane.open.values()) {
                 if (task.state == State.HELD) {
                     held++;
@@ -386,6 +429,16 @@ public final class TaskQueue {
                 partitions(),
                 due,
                 workers.all().size(),
+                workers.all().stream()
+                        .limit(DESCRIBED_WORKERS)
+                        .map(
+                                each ->
+                                        new QueueFigures.Load(
+                                                each.name(),
+                                                each.held.size(),
+                                                each.lost.size(),
+                                                each.places))
+                        .toList(),
                 open - delayed - held - dying,
                 delayed,
                 held,
@@ -407,6 +460,11 @@ public final class TaskQueue {
         if (full.isPresent() || !unstarted.isEmpty()) {
             return Optional.of(
                     "its coordinator has no memory for more open tasks, so later records wait: raise "
+                            + QueueMemory.SETTING);
+        }
+        if (feeding.awaitsMemory()) {
+            return Optional.of(
+                    "its coordinator has no memory for more scheduled jobs, so later records wait: raise "
                             + QueueMemory.SETTING);
         }
         if (workers.allHang()) {
@@ -446,18 +504,18 @@ public final class TaskQueue {
     }
 
     /**
-     * Adds the records that delete this queue, and frees its memory. Returns the cursors in the
-     * dead topic, which stay in the log (Q11).
+     * Adds the records that delete this queue, and frees its memory. Returns the lanes of the dead
+     * topic, whose cursors and skips stay in the log (Q11).
      */
-    Map<PartitionId, Cursor> takeDeletion(List<QueueRecord> records) {
+    List<Lane> takeDeletion(List<QueueRecord> records) {
         endRedrive();
         takeRecords(records);
         records.add(new QueueRecord.OfQueue(name, Optional.empty()));
-        Map<PartitionId, Cursor> left = new TreeMap<>();
+        List<Lane> left = new ArrayList<>();
         for (Lane lane : table.lanes().values()) {
-            table.drop(lane.open.values());
+            table.dropAll(lane);
             if (lane.isOfDeadTopic()) {
-                left.put(lane.partition, lane.cursor());
+                left.add(lane);
             } else {
                 lane.takeDeletion(name, records);
             }

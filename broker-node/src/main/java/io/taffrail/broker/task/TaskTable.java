@@ -33,6 +33,9 @@ final class TaskTable {
     private long dead;
     private long expired;
     private long deadExpired;
+    private long cancelled;
+    private Controls controls;
+    private boolean mayMark;
     private long wallMs;
     private Task newest; // null before the first
 
@@ -43,11 +46,26 @@ final class TaskTable {
         this.dead = entry.dead();
         this.expired = entry.expired();
         this.deadExpired = entry.deadExpired();
+        this.cancelled = entry.cancelled();
+        this.controls = entry.controls();
         this.wallMs = wallMs;
     }
 
     QueueRecord.Entry entry() {
-        return new QueueRecord.Entry(settings, dead, expired, deadExpired);
+        return new QueueRecord.Entry(settings, dead, expired, deadExpired, cancelled, controls);
+    }
+
+    Controls controls() {
+        return controls;
+    }
+
+    void controls(Controls changed) {
+        controls = changed;
+    }
+
+    /** Called once the feature level allows ranges (Q18). */
+    void allowMarks() {
+        mayMark = true;
     }
 
     QueueSettings settings() {
@@ -128,6 +146,51 @@ final class TaskTable {
                 && (lane.open.size() < Pages.TASKS || memory.tasks().hasRoomFor(Task.BYTES));
     }
 
+    /**
+     * Returns whether a mark or a skip may be added. They leave a tenth of the memory to tasks,
+     * without which no mark could leave.
+     */
+    boolean hasRoomBesideTasks() {
+        return memory.tasks().mayGrowBy(0.1);
+    }
+
+    // Records that the cursor passes without a task
+
+    /** Returns whether the record at a lane's cursor belongs into its schedule (Q18). */
+    boolean isScheduled(Lane lane, TaskRecord record) {
+        return record.dueMs() > wallMs
+                && mayMark
+                && !lane.isOfDeadTopic()
+                && record.dueMs() < Range.END_OF_TIME_MS
+                && !(settings.ordered() && record.keyHash() != 0)
+                && (settings.delayMs() == 0
+                        || record.dueMs() - record.appendTimeMs() >= settings.delayMs())
+                && lane.schedule.isStillToCome(new Mark(record.dueMs(), record.offset()));
+    }
+
+    boolean mayPass(Lane lane, TaskRecord record) {
+        return lane.skips.has(record.offset(), record.leaderEpoch())
+                || (isScheduled(lane, record) && hasRoomBesideTasks());
+    }
+
+    /** Moves a lane's cursor past a record that is skipped or scheduled. */
+    void pass(Lane lane, TaskRecord record) {
+        if (!lane.skips.has(record.offset(), record.leaderEpoch())) {
+            expireReplaced(lane, record.offset());
+            lane.schedule.add(record);
+        }
+        countCompacted(lane, record.offset());
+        lane.advance(record.next());
+        markChanged(lane);
+    }
+
+    /** Ends a task ahead of the cursor whose offset has got another record. */
+    private void expireReplaced(Lane lane, long offset) {
+        if (!lane.skips.isEmpty()) {
+            expire(lane, offset, offset + 1);
+        }
+    }
+
     // The beginning and the end of a task
 
     /** Opens the task for the record at a lane's cursor, and moves the cursor past it (Q1). */
@@ -135,6 +198,7 @@ final class TaskTable {
         long keyHash = settings.ordered() ? record.keyHash() : 0;
         State state = record.defect().isPresent() ? State.DYING : State.WAITING;
         long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
+        expireReplaced(lane, record.offset());
         countCompacted(lane, record.offset());
         Task task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
         record.defect().ifPresent(why -> explain(task, why));
@@ -164,6 +228,15 @@ final class TaskTable {
                         0);
         list(task);
         return task;
+    }
+
+    /** Opens a task for a record that is not at the cursor: a scheduled one, or one with a skip. */
+    void openAside(Lane lane, StoredTask stored) {
+        Task task = new Task(lane, stored);
+        lane.pages.add(task);
+        markChanged(lane);
+        link(task);
+        list(task);
     }
 
     /** Adds a task that has had no attempt, and moves the cursor past it. */
@@ -253,6 +326,33 @@ final class TaskTable {
             }
             finish(task);
         }
+    }
+
+    /**
+     * Removes the tasks and scheduled jobs between two offsets, whose records are gone, and counts
+     * them (Q12).
+     */
+    void expire(Lane lane, long from, long until) {
+        expire(lane.open.subMap(from, until).values());
+        expireScheduled(lane, from, until);
+    }
+
+    void expireScheduled(Lane lane, long from, long until) {
+        countExpired(lane.schedule.remove(from, until));
+        markChanged(lane);
+    }
+
+    /**
+     * Removes all tasks and scheduled jobs of a lane. Those ahead of its cursor are unread again.
+     */
+    void dropAll(Lane lane) {
+        lane.open.keySet().forEach(lane.skips::revoke);
+        drop(lane.open.values());
+        lane.schedule.remove(0, Long.MAX_VALUE);
+    }
+
+    void onCancelled() {
+        cancelled++;
     }
 
     /** Removes tasks whose records are gone, and counts them (Q12). */
@@ -403,6 +503,7 @@ final class TaskTable {
     private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
         if (settings.allowsMoreThan(task.attempts)) {
             task.state = state;
+            explain(task, memory.tasks().mayGrowBy(1) ? error : ""); // Q24
             pause(task, delayMs);
             store(task);
         } else {
@@ -413,6 +514,14 @@ final class TaskTable {
     private void pause(Task task, OptionalLong delayMs) {
         task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
         task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
+    }
+
+    /** Makes a delayed task due now. */
+    void hasten(Task task) {
+        detach(task);
+        task.dueMs = 0;
+        task.scheduledMs = Math.min(task.scheduledMs, wallMs);
+        store(task);
     }
 
     /** Ends an attempt that does not count. */

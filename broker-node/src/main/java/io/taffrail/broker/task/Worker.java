@@ -49,6 +49,7 @@ final class Worker {
     /** Limit of the poll that got that grant. */
     int maxBytes;
 
+    String givenName = "";
     int suspects;
     boolean stopped;
 
@@ -63,5 +64,9 @@ final class Worker {
 
     boolean isForeignTo(Optional<String> principal) {
         return holder.orElseThrow().isForeignTo(principal);
+    }
+
+    String name() {
+        return givenName.isEmpty() ? Long.toHexString(holder.orElseThrow().workerId()) : givenName;
     }
 }

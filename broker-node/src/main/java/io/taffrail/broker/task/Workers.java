@@ -177,6 +177,7 @@ final class Workers {
                 workers.computeIfAbsent(poll.holder().workerId(), any -> new Worker(poll.holder()));
         Seat seat = seat(worker, poll.stream());
         worker.places = Math.max(worker.places, poll.maxTasks());
+        worker.givenName = poll.name();
         seat.poll = poll;
         seat.answerMs = nowMs + POLL_MS;
         seat.leaseMs = nowMs + LEASE_MS;

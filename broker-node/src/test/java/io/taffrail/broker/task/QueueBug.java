@@ -45,10 +45,37 @@ enum QueueBug {
     /** Q17: the log does not have the reservations. */
     RESERVATION_NOT_STORED,
     /** Q17: a reserved record is sent although its reservation is only written. */
-    RESERVATION_USED_BEFORE_ITS_COMMIT;
+    RESERVATION_USED_BEFORE_ITS_COMMIT,
+    /** Q19: the log does not have the last job that was due. */
+    LAST_DUE_NOT_STORED,
+    /** Q20: that job reaches the log before the page with its task. */
+    LAST_DUE_BEFORE_PAGES,
+    /** Q20: a range loses a job before a page has its task. */
+    RANGES_BEFORE_PAGES,
+    /** Q20: a cursor reaches the log before the ranges with its jobs. */
+    CURSOR_BEFORE_RANGES,
+    /** Q21: the log does not have the skips. */
+    SKIPS_NOT_STORED,
+    /** Q21: a skip reaches the log before its task. */
+    SKIP_BEFORE_PAGES,
+    /** Q21: a skip is deleted before the cursor has passed it. */
+    SKIP_REMOVED_EARLY,
+    /** Q23: the log does not have the pause. */
+    PAUSE_NOT_STORED,
+    /** Q23: a new limit, or a new coordinator, begins with tokens. */
+    BUCKET_FULL_AT_START;
+
+    /** Returns the first seed whose history can show this bug. */
+    long firstSeed() {
+        return compareTo(LAST_DUE_NOT_STORED) < 0 ? 1 : QueueHistory.FIRST_WITH_JOBS;
+    }
 
     /** Changes the state of a queue before it deals out tasks. */
     void corrupt(TaskQueue queue) {
+        if (this == BUCKET_FULL_AT_START) {
+            part(part(queue, "dealing", Dealing.class), "throttle", Throttle.class)
+                    .fill(queue.controls(), -1_000);
+        }
         if (this == TWO_SUSPECTS) {
             part(queue, "workers", Workers.class).all().forEach(worker -> worker.suspects = 0);
         }
@@ -68,11 +95,11 @@ enum QueueBug {
         }
     }
 
-    private static <T> T part(TaskQueue queue, String name, Class<T> type) {
+    private static <T> T part(Object whole, String name, Class<T> type) {
         try {
-            Field field = TaskQueue.class.getDeclaredField(name);
+            Field field = whole.getClass().getDeclaredField(name);
             field.setAccessible(true);
-            return type.cast(field.get(queue));
+            return type.cast(field.get(whole));
         } catch (ReflectiveOperationException e) {
             throw new IllegalStateException(e);
         }
@@ -82,6 +109,16 @@ enum QueueBug {
     List<QueueRecord> read(List<QueueRecord> log) {
         if (this == RESERVATION_NOT_STORED) {
             return log.stream().map(QueueBug::withoutReservation).toList();
+        }
+        if (this == LAST_DUE_NOT_STORED || this == SKIPS_NOT_STORED) {
+            Class<?> lost =
+                    this == SKIPS_NOT_STORED
+                            ? QueueRecord.OfSkip.class
+                            : QueueRecord.OfLastDue.class;
+            return log.stream().filter(record -> !lost.isInstance(record)).toList();
+        }
+        if (this == PAUSE_NOT_STORED) {
+            return log.stream().map(QueueBug::withoutControls).toList();
         }
         if (this != OLD_PAGES_COUNT) {
             return log;
@@ -110,6 +147,37 @@ enum QueueBug {
                 : record;
     }
 
+    private static QueueRecord withoutControls(QueueRecord record) {
+        return record instanceof QueueRecord.OfQueue queue
+                ? new QueueRecord.OfQueue(
+                        queue.queue(),
+                        queue.value()
+                                .map(
+                                        entry ->
+                                                new QueueRecord.Entry(
+                                                        entry.settings(),
+                                                        entry.dead(),
+                                                        entry.expired(),
+                                                        entry.deadExpired(),
+                                                        entry.cancelled(),
+                                                        Controls.NONE)))
+                : record;
+    }
+
+    private boolean comesFirst(QueueRecord record) {
+        return switch (this) {
+            case CURSOR_BEFORE_PAGES -> !(record instanceof QueueRecord.OfPage);
+            case LAST_DUE_BEFORE_PAGES -> record instanceof QueueRecord.OfLastDue;
+            case RANGES_BEFORE_PAGES -> record instanceof QueueRecord.OfRange;
+            case CURSOR_BEFORE_RANGES -> !(record instanceof QueueRecord.OfRange);
+            case SKIP_BEFORE_PAGES ->
+                    record instanceof QueueRecord.OfSkip skip && skip.leaderEpoch().isPresent();
+            case SKIP_REMOVED_EARLY ->
+                    record instanceof QueueRecord.OfSkip skip && skip.leaderEpoch().isEmpty();
+            default -> true;
+        };
+    }
+
     private static QueueRecord in(Grant generation, QueueRecord.OfPage record) {
         return new QueueRecord.OfPage(
                 record.queue(),
@@ -120,12 +188,8 @@ enum QueueBug {
 
     /** Returns what the log gets for the records of a write. */
     List<QueueRecord> written(List<QueueRecord> records) {
-        if (this == CURSOR_BEFORE_PAGES) {
-            return records.stream()
-                    .sorted(Comparator.comparing(QueueRecord.OfPage.class::isInstance))
-                    .toList();
-        }
         return records.stream()
+                .sorted(Comparator.comparing(record -> !comesFirst(record)))
                 .map(record -> record instanceof QueueRecord.OfPage page ? written(page) : record)
                 .toList();
     }

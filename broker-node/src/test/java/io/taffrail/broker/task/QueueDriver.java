@@ -86,6 +86,7 @@ final class QueueDriver {
     private long ms;
     private long streams;
     private int epoch;
+    private boolean allowsSchedules;
 
     QueueDriver(QueueSettings settings, long memoryBytes) {
         memory = new QueueMemory(memoryBytes);
@@ -106,6 +107,12 @@ final class QueueDriver {
                 OptionalLong.of(TIMEOUT_MS),
                 delayMs,
                 maxOpen);
+    }
+
+    /** Raises the feature level. */
+    void allowSchedules() {
+        allowsSchedules = true;
+        queue().allowSchedules();
     }
 
     TaskQueue queue() {
@@ -168,6 +175,7 @@ final class QueueDriver {
         reads.clear();
         waitEnds.clear();
         queues = Queues.begin(table, new Grant(++epoch, 0), memory, now());
+        queues.find(QUEUE).filter(any -> allowsSchedules).ifPresent(TaskQueue::allowSchedules);
     }
 
     /** Carries out decisions until nothing changes. */

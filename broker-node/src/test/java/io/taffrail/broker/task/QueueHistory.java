@@ -32,6 +32,10 @@ import java.util.stream.IntStream;
  */
 final class QueueHistory {
     private static final String QUEUE = "mail";
+
+    /** Seed from which jobs are scheduled, and an operator changes single ones. */
+    static final long FIRST_WITH_JOBS = 49;
+
     private static final int STEPS = 600;
     private static final int STEPS_TO_FINISH = 3_000;
     private static final int DEADLY = 47; // one record in so many kills its workers
@@ -59,6 +63,7 @@ final class QueueHistory {
     private final QueueBug bug;
     private final boolean isRough;
     private final boolean isSparse; // so that workers wait for records
+    private final Optional<HistoryOperator> operator;
     private final QueueLedger ledger;
     private final QueueMemory memory;
     private final List<FakePartition> partitions =
@@ -87,6 +92,10 @@ final class QueueHistory {
         this.isSparse = seed / 8 % 2 == 1;
         this.ledger = new QueueLedger(isOrdered);
         ledger.onRedrive(deadTopic.id, 0);
+        this.operator =
+                seed < FIRST_WITH_JOBS
+                        ? Optional.empty()
+                        : Optional.of(new HistoryOperator(random, ledger, answers, isRough));
         this.memory = new QueueMemory(random.nextBoolean() ? 512 << 10 : 64 << 20);
         queues = Queues.begin(new QueueTable(), Grant.NONE, memory, now());
         QueueSettings settings =
@@ -120,18 +129,25 @@ final class QueueHistory {
             step();
         }
         hasFaults = false;
+        if (operator.isPresent()) {
+            operator.get().control(queue(), Controls.NONE, queues.lastGrant());
+            ledger.onRedrive(deadTopic.id, deadTopic.endOffset());
+            queue().redrive(deadTopic.id, deadTopic.endOffset());
+        }
         for (int step = 0; step < STEPS_TO_FINISH && !isFinished(); step++) {
             step();
         }
         assertThat(isFinished())
                 .describedAs("4: the queue is finished, at %s", queue().figures())
                 .isTrue();
+        ledger.requireRedrivenEnded();
         long deleted = partitions.stream().mapToLong(ledger::requireAllEnded).sum();
         assertThat(queue().figures().entry().expired())
                 .describedAs("1: expired")
                 .isGreaterThanOrEqualTo(deleted);
         ms += Workers.LEASE_MS;
         queue().tick(now());
+        write();
         assertThat(memory.usedBytes())
                 .describedAs("Q8: memory without work")
                 .isEqualTo(3L * Lane.BYTES);
@@ -172,6 +188,7 @@ final class QueueHistory {
     }
 
     private void follow() {
+        operator.ifPresent(any -> queue().allowSchedules());
         queue().follow(
                         partitions.stream().map(each -> each.id).toList(),
                         List.of(deadTopic.id),
@@ -185,6 +202,9 @@ final class QueueHistory {
         if (happens(10)) {
             partition.appendGap();
         }
+        for (int burst = operator.isEmpty() ? 0 : happens(300) ? 300 : 1; burst > 0; burst--) {
+            partition.append(0, ms, ms + random.nextInt(8_000), Optional.empty(), 100);
+        }
         partition.append(
                 random.nextInt(8),
                 ms,
@@ -196,6 +216,14 @@ final class QueueHistory {
     private void disturb() {
         Client client = oneOf(clients);
         FakePartition partition = oneOf(partitions);
+        if (operator.isPresent()
+                && operator.get()
+                        .act(queue(), happens(3) ? deadTopic : partition, queues.lastGrant(), now())
+                && happens(10)) {
+            write();
+            answers.clear();
+            failOver();
+        }
         if (happens(stepsOfACoordinator)) {
             failOver();
         }
@@ -271,6 +299,7 @@ final class QueueHistory {
     }
 
     private void failOver() {
+        operator.ifPresent(HistoryOperator::onFailover);
         log.subList(committed + random.nextInt(log.size() - committed + 1), log.size()).clear();
         committed = log.size();
         outbox.clear();
@@ -301,7 +330,9 @@ final class QueueHistory {
         List.copyOf(clients).forEach(this::work);
         reads.removeIf(read -> !happens(2) && answer(read));
         bug.corrupt(queue());
+        Grant before = queues.lastGrant();
         List<Delivery> deliveries = queue().deal(now());
+        operator.ifPresent(watching -> watching.onDeal(queue().controls(), deliveries, before, ms));
         List<DeadLetter> letters = queue().takeDeadLetters();
         reads.addAll(queue().takeReads(now()));
         write();

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class QueueHistoryTest {
-    private static final int SEEDS = 48;
+    private static final int SEEDS = 96;
 
     @Test
     void theInvariantsHold() {
@@ -25,7 +25,7 @@ class QueueHistoryTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsThePlantedBug(QueueBug bug) {
         assertThat(
-                        LongStream.rangeClosed(1, SEEDS)
+                        LongStream.rangeClosed(bug.firstSeed(), SEEDS)
                                 .anyMatch(
                                         seed ->
                                                 catchThrowable(new QueueHistory(seed, bug)::run)

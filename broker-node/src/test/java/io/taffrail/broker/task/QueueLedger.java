@@ -34,6 +34,9 @@ final class QueueLedger {
     private final Map<PartitionId, Long> redrives = new HashMap<>();
     private final Map<List<Object>, List<StoredTask>> pages = new HashMap<>();
     private final Set<TaskId> dealt = new HashSet<>();
+    private final Set<Key> hastened = new HashSet<>();
+    private final Set<Key> redriven = new HashSet<>();
+    private Optional<Grant> pausedAfter = Optional.empty();
     private boolean isCalm = true;
 
     QueueLedger(boolean isOrdered) {
@@ -58,6 +61,31 @@ final class QueueLedger {
 
     void onRedrive(PartitionId partition, long endOffset) {
         redrives.put(partition, endOffset);
+    }
+
+    /** Notes an operator's change, which may be lost. Returns its confirmation. */
+    Runnable onAction(PartitionId partition, TaskRecord record, Job.Action action) {
+        Key key = Key.of(partition, record);
+        boolean ends = action == Job.Action.CANCEL || action == Job.Action.DISCARD;
+        (ends ? ended : hastened).add(key);
+        return () -> {
+            if (ends) {
+                confirmed.add(key);
+            } else if (action == Job.Action.REDRIVE) {
+                redriven.add(key);
+            }
+        };
+    }
+
+    /** Notes the last grant before a confirmed pause, or that it may have ended. */
+    void onPause(Optional<Grant> lastGrant) {
+        pausedAfter = lastGrant;
+    }
+
+    void requireRedrivenEnded() {
+        assertThat(redriven)
+                .describedAs("1: letters that were redriven singly")
+                .allMatch(ended::contains);
     }
 
     /** Follows the pages in the log. */
@@ -99,7 +127,10 @@ final class QueueLedger {
                 .doesNotContain(key);
         assertThat(wallMs)
                 .describedAs("Q9: the time of %s", key)
-                .isGreaterThanOrEqualTo(task.record().dueMs());
+                .isGreaterThanOrEqualTo(hastened.contains(key) ? 0 : task.record().dueMs());
+        assertThat(pausedAfter.filter(task.id().grant()::isAfter))
+                .describedAs("7: a grant after the pause")
+                .isEmpty();
         assertThat(receivers.computeIfAbsent(task.id(), any -> workerId))
                 .describedAs("Q5: the receiver of %s", task.id())
                 .isEqualTo(workerId);
@@ -108,7 +139,10 @@ final class QueueLedger {
                 .isGreaterThanOrEqualTo(resets.getOrDefault(partition.id, 0L));
         assertThat(key.offset)
                 .describedAs("Q11: a dead letter that no redrive covers")
-                .isLessThan(redrives.getOrDefault(partition.id, Long.MAX_VALUE));
+                .isLessThan(
+                        hastened.contains(key)
+                                ? Long.MAX_VALUE
+                                : redrives.getOrDefault(partition.id, Long.MAX_VALUE));
         keys.put(task.id(), key);
         if (isCalm) {
             assertThat(running.computeIfAbsent(key, any -> task.id()))

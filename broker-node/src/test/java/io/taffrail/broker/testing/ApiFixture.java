@@ -147,7 +147,11 @@ public final class ApiFixture implements AutoCloseable {
     /** Returns LogService with WatchTopics as its only method. */
     private ServerServiceDefinition logService() {
         ServerMethodDefinition<?, ?> watchTopics =
-                new WatchTopicsMethod(view, executor).definition();
+                new WatchTopicsMethod(
+                                view,
+                                new TopicDefaults(Map.of(TopicSetting.RETENTION_MS, "-1")),
+                                executor)
+                        .definition();
         ServiceDescriptor generated = LogServiceGrpc.getServiceDescriptor();
         return ServerServiceDefinition.builder(
                         ServiceDescriptor.newBuilder(generated.getName())

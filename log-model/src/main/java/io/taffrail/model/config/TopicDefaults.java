@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Defaults of a cluster for the settings of topics. They come from the keys under {@code topic.} in
@@ -43,6 +44,15 @@ public record TopicDefaults(Map<TopicSetting, String> values) {
             case CLEANUP_POLICY -> setting.builtIn();
             default -> inherited(setting);
         };
+    }
+
+    /**
+     * Returns the time for which a topic with these settings keeps a record, or empty if that is
+     * unlimited.
+     */
+    public OptionalLong retentionMs(Map<String, String> own) {
+        long ms = Long.parseLong(effective(own, TopicSetting.RETENTION_MS).strip());
+        return ms < 0 ? OptionalLong.empty() : OptionalLong.of(ms);
     }
 
     private String atMost(long limit, TopicSetting setting) {

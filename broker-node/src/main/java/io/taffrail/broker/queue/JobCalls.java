@@ -1,0 +1,151 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queue;
+
+import io.taffrail.api.internal.v1.JobState;
+import io.taffrail.api.internal.v1.JobStep;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.v1.ChangeTasksRequest;
+import io.taffrail.api.v1.ChangeTasksResponse;
+import io.taffrail.api.v1.ListTasksRequest;
+import io.taffrail.api.v1.ListTasksResponse;
+import io.taffrail.api.v1.TaskAction;
+import io.taffrail.api.v1.TaskChange;
+import io.taffrail.api.v1.TaskState;
+import io.taffrail.broker.connection.Page;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * ListTasks and ChangeTasks. The called broker reads the records that they need, so that no search
+ * holds up a coordinator (Q22). Thread-safe.
+ */
+record JobCalls(QueueRouter router, QueueService.Environment environment) {
+    private static final Duration CATCH_UP = Duration.ofSeconds(2);
+
+    CompletableFuture<ListTasksResponse> list(ListTasksRequest request) throws RefusedException {
+        QueueRules.check(request);
+        JobPages.Place start =
+                JobPages.Place.of(Page.of(request.getPageSize(), request.getPageToken()));
+        CallRights caller = CallRights.current();
+        return open(request.getQueue())
+                .thenCompose(
+                        queue ->
+                                Failures.unlessRefused(
+                                        () -> {
+                                            QueueChanges.require(
+                                                    caller.refusalOf(
+                                                            Permission.onTopic(
+                                                                    Operation.READ,
+                                                                    queue.settings().getTopic())));
+                                            if (request.getTasksCount() == 0) {
+                                                return new JobPages(queue, request).from(start);
+                                            }
+                                            return new JobSearch(queue)
+                                                    .find(request.getTasksList())
+                                                    .thenApply(
+                                                            found ->
+                                                                    ListTasksResponse.newBuilder()
+                                                                            .addAllTasks(
+                                                                                    found.stream()
+                                                                                            .map(
+                                                                                                    JobSearch
+                                                                                                                    .Found
+                                                                                                            ::description)
+                                                                                            .toList())
+                                                                            .build());
+                                        }));
+    }
+
+    CompletableFuture<ChangeTasksResponse> change(ChangeTasksRequest request)
+            throws RefusedException {
+        QueueRules.check(request);
+        return open(request.getQueue())
+                .thenCompose(
+                        queue ->
+                                Failures.unlessRefused(
+                                                () ->
+                                                        new JobSearch(queue)
+                                                                .find(request.getTasksList()))
+                                        .thenCompose(
+                                                found ->
+                                                        queue.take(
+                                                                        steps(
+                                                                                found,
+                                                                                request
+                                                                                        .getAction()),
+                                                                        request.getValidateOnly())
+                                                                .thenApply(
+                                                                        states ->
+                                                                                results(
+                                                                                        found,
+                                                                                        states))));
+    }
+
+    /**
+     * Returns a step for each job that exists, and then those that end the further copies of dead
+     * letters.
+     */
+    private static List<JobStep> steps(List<JobSearch.Found> jobs, TaskAction action) {
+        List<JobStep> steps = new ArrayList<>();
+        jobs.forEach(
+                job ->
+                        job.step()
+                                .ifPresent(
+                                        step ->
+                                                steps.add(
+                                                        step.toBuilder()
+                                                                .setAction(action)
+                                                                .build())));
+        if (action == TaskAction.TASK_ACTION_REDRIVE || action == TaskAction.TASK_ACTION_DISCARD) {
+            jobs.stream()
+                    .flatMap(job -> job.copies().stream())
+                    .forEach(
+                            copy ->
+                                    steps.add(
+                                            copy.toBuilder()
+                                                    .setAction(TaskAction.TASK_ACTION_DISCARD)
+                                                    .build()));
+        }
+        return steps;
+    }
+
+    private static ChangeTasksResponse results(List<JobSearch.Found> jobs, List<JobState> states) {
+        ChangeTasksResponse.Builder response = ChangeTasksResponse.newBuilder();
+        Iterator<JobState> taken = states.iterator();
+        for (JobSearch.Found job : jobs) {
+            TaskChange.Builder result =
+                    response.addResultsBuilder().setName(job.description().getName());
+            if (job.step().isPresent()) {
+                JobState state = taken.next();
+                result.setPreviousState(state.getDescription().getState())
+                        .setChanged(state.getRefusal().isEmpty())
+                        .setCause(state.getRefusal());
+            } else {
+                result.setPreviousState(job.description().getState())
+                        .setCause(
+                                job.description().getState() == TaskState.TASK_STATE_ABSENT
+                                        ? "the topic has no such record"
+                                        : "it has ended, and there are too many dead letters to search: list them, and give the name of its letter");
+            }
+        }
+        return response.build();
+    }
+
+    private CompletableFuture<RemoteQueue> open(String queue) throws RefusedException {
+        router.requireLevelOfJobs();
+        return router.askPatiently(
+                        QueueRequest.newBuilder().setQueue(queue).setSettings(true).build())
+                .thenCombine(
+                        environment.cluster().catchUp(CATCH_UP),
+                        (answer, image) ->
+                                new RemoteQueue(
+                                        queue, answer.getSettings(), image, router, environment));
+    }
+}

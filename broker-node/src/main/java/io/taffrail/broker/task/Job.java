@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+
+/**
+ * Job as an operator sees it.
+ *
+ * @param dueMs time for which it waits, or 0
+ * @param error reason for its last failure, if that is known
+ * @param worker name of its holder, or an empty text
+ */
+public record Job(
+        PartitionId partition,
+        long offset,
+        State state,
+        int attempts,
+        long dueMs,
+        String error,
+        String worker) {
+    /**
+     * State of a job. The coordinator reads no record for it, so UNREAD and DEAD also stand for
+     * offsets without one.
+     */
+    public enum State {
+        UNREAD,
+        DELAYED,
+        WAITING,
+        HELD,
+        DYING,
+        DEAD,
+        FINISHED
+    }
+
+    /** Change that an operator makes to a job. */
+    public enum Action {
+        CANCEL,
+        RETRY,
+        REDRIVE,
+        DISCARD
+    }
+
+    static Job in(State state, PartitionId partition, long offset) {
+        return new Job(partition, offset, state, 0, 0, "", "");
+    }
+}

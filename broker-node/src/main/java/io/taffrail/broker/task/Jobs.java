@@ -1,0 +1,196 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.task.Job.State;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Single jobs of a queue: their states, and decisions about an operator's changes (Q21, Q22). */
+public final class Jobs {
+    private static final Comparator<Lane> TOPIC_FIRST =
+            Comparator.comparing(Lane::isOfDeadTopic).thenComparing(lane -> lane.partition);
+
+    private final TaskTable table;
+    private final Workers workers;
+    private final Feeding feeding;
+    private final InheritedReservations inherited;
+
+    Jobs(TaskTable table, Workers workers, Feeding feeding, InheritedReservations inherited) {
+        this.table = table;
+        this.workers = workers;
+        this.feeding = feeding;
+        this.inherited = inherited;
+    }
+
+    /** Returns the partitions in the order of a list. */
+    public List<QueueFigures.Partition> partitions() {
+        return table.lanes().values().stream().sorted(TOPIC_FIRST).map(Lane::figures).toList();
+    }
+
+    /**
+     * Returns the first open tasks and scheduled jobs of a partition that have one of the states.
+     */
+    public List<Job> list(PartitionId partition, long from, Set<State> states, int limit) {
+        Lane lane = table.lanes().get(partition);
+        long afterMs = states.contains(State.WAITING) ? -1 : table.wallMs();
+        long untilMs = states.contains(State.DELAYED) ? Long.MAX_VALUE : table.wallMs();
+        return Stream.concat(
+                        lane.open.tailMap(from).values().stream()
+                                .filter(task -> states.contains(stateOf(task)))
+                                .limit(limit)
+                                .map(this::of),
+                        lane.schedule.list(from, afterMs, untilMs, limit).stream()
+                                .map(task -> of(lane, task)))
+                .sorted(Comparator.comparingLong(Job::offset))
+                .limit(limit)
+                .toList();
+    }
+
+    /**
+     * Returns a job, or empty if the queue does not have its partition.
+     *
+     * @param epoch leader epoch of its record, if the caller has read that
+     */
+    public Optional<Job> find(PartitionId partition, long offset, OptionalInt epoch) {
+        return Optional.ofNullable(table.lanes().get(partition))
+                .map(lane -> find(lane, offset, epoch));
+    }
+
+    private Job find(Lane lane, long offset, OptionalInt epoch) {
+        Task task = lane.open.get(offset);
+        if (task != null) {
+            return of(task);
+        }
+        if (offset < lane.offset()) {
+            return lane.schedule
+                    .find(offset)
+                    .map(scheduled -> of(lane, scheduled))
+                    .orElse(Job.in(State.FINISHED, lane.partition, offset));
+        }
+        if (epoch.isPresent() ? lane.skips.has(offset, epoch.getAsInt()) : lane.skips.has(offset)) {
+            return Job.in(State.FINISHED, lane.partition, offset);
+        }
+        return Job.in(offset < lane.limit() ? State.UNREAD : State.DEAD, lane.partition, offset);
+    }
+
+    private Job of(Task task) {
+        State state = stateOf(task);
+        return new Job(
+                task.lane.partition,
+                task.offset,
+                state,
+                task.attempts,
+                state == State.DELAYED ? task.dueMs : 0,
+                task.error,
+                state == State.HELD ? workers.holderOf(task).name() : "");
+    }
+
+    private Job of(Lane lane, StoredTask scheduled) {
+        return scheduled.dueMs() > table.wallMs()
+                ? new Job(
+                        lane.partition,
+                        scheduled.offset(),
+                        State.DELAYED,
+                        0,
+                        scheduled.dueMs(),
+                        "",
+                        "")
+                : Job.in(State.WAITING, lane.partition, scheduled.offset());
+    }
+
+    private State stateOf(Task task) {
+        return switch (task.state) {
+            case HELD -> State.HELD;
+            case DYING -> State.DYING;
+            case WAITING, LAPSED -> task.dueMs > table.wallMs() ? State.DELAYED : State.WAITING;
+        };
+    }
+
+    /** Returns why an action does not suit a job that was just found. */
+    public Optional<String> refusalOf(Job job, OptionalInt epoch, Job.Action action) {
+        Lane lane = table.lanes().get(job.partition());
+        boolean needsSkip = job.state() == State.UNREAD || job.state() == State.DEAD;
+        boolean needsPlace =
+                (action == Job.Action.RETRY || action == Job.Action.REDRIVE)
+                        && !lane.open.containsKey(job.offset());
+        Optional<String> refusal = refusalOfState(job.state(), action);
+        if (refusal.isPresent()) {
+            return refusal;
+        }
+        if (needsSkip && epoch.isEmpty()) {
+            return Optional.of("the queue has moved meanwhile: try again");
+        }
+        if ((needsSkip && !table.hasRoomBesideTasks()) || (needsPlace && !table.hasPlace(lane))) {
+            return Optional.of(
+                    "the queue has no room for it: try again later, or raise max_open or "
+                            + QueueMemory.SETTING);
+        }
+        return Optional.empty();
+    }
+
+    private Optional<String> refusalOfState(State state, Job.Action action) {
+        boolean isForLetters = action == Job.Action.REDRIVE || action == Job.Action.DISCARD;
+        if (state == State.FINISHED) {
+            return Optional.of("it is done, cancelled, discarded or expired");
+        }
+        if (state == State.DYING) {
+            return Optional.of(
+                    "its dead letter is being stored: redrive or discard that in a moment");
+        }
+        if (state == State.DEAD) {
+            return Optional.of("it is a dead letter: redrive or discard it")
+                    .filter(any -> !isForLetters);
+        }
+        if (isForLetters) {
+            return Optional.of("it is no dead letter");
+        }
+        if (action == Job.Action.CANCEL || state == State.DELAYED) {
+            return Optional.empty();
+        }
+        if (state == State.UNREAD) {
+            return Optional.of("it is unread, and would overtake earlier jobs of an ordered queue")
+                    .filter(any -> table.settings().ordered());
+        }
+        return Optional.of(state == State.HELD ? "it is running" : "it is due already");
+    }
+
+    /** Takes an action that {@link #refusalOf} has just allowed. */
+    public void change(Job job, OptionalInt epoch, Job.Action action) {
+        Lane lane = table.lanes().get(job.partition());
+        boolean runs = action == Job.Action.RETRY || action == Job.Action.REDRIVE;
+        Task task = lane.open.get(job.offset());
+        if (action == Job.Action.CANCEL) {
+            table.onCancelled();
+        }
+        if (task != null && runs) {
+            table.hasten(task);
+        } else if (task != null) {
+            table.drop(List.of(task));
+        } else if (job.offset() < lane.offset()) {
+            int leaderEpoch = lane.schedule.find(job.offset()).orElseThrow().leaderEpoch();
+            lane.schedule.remove(job.offset(), job.offset() + 1);
+            openIf(runs, lane, job.offset(), leaderEpoch);
+        } else {
+            if (job.offset() == lane.offset()) {
+                inherited.beforeReset(lane);
+                table.reserve(lane, Optional.empty());
+            }
+            lane.skips.add(job.offset(), epoch.orElseThrow());
+            lane.forgetCensus();
+            openIf(runs, lane, job.offset(), epoch.orElseThrow());
+            feeding.passOn();
+        }
+        table.markChanged(lane);
+    }
+
+    private void openIf(boolean runs, Lane lane, long offset, int epoch) {
+        if (runs) {
+            table.openAside(lane, StoredTask.untried(offset, epoch, table.wallMs()));
+        }
+    }
+}

@@ -1,0 +1,269 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.task.Job.Action;
+import io.taffrail.broker.task.Job.State;
+import io.taffrail.broker.task.QueueDriver.Client;
+import io.taffrail.model.LogPosition;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** Scheduled jobs, and an operator's changes of single ones (Q18 to Q24). */
+class JobsTest {
+    private static final long HOUR_MS = 3_600_000;
+    private static final Outcome DONE = new Outcome.Done();
+
+    private QueueDriver driver = begin(false, 64 << 20);
+
+    private static QueueDriver begin(boolean ordered, long memoryBytes) {
+        QueueDriver driver = new QueueDriver(QueueDriver.settings(ordered, 3, 0, 40), memoryBytes);
+        driver.allowSchedules();
+        return driver;
+    }
+
+    private void schedule(int count, long delayMs) {
+        for (int i = 0; i < count; i++) {
+            driver.topic.append(
+                    0,
+                    driver.now().wallMs(),
+                    driver.now().wallMs() + delayMs,
+                    Optional.empty(),
+                    100);
+        }
+        driver.run();
+    }
+
+    private Job job(FakePartition partition, long offset) {
+        return driver.queue()
+                .jobs(driver.now())
+                .find(partition.id, offset, OptionalInt.empty())
+                .orElseThrow();
+    }
+
+    private Optional<String> take(Action action, FakePartition partition, long offset) {
+        Jobs jobs = driver.queue().jobs(driver.now());
+        Job job = job(partition, offset);
+        Optional<String> refusal = jobs.refusalOf(job, OptionalInt.of(0), action);
+        if (refusal.isEmpty()) {
+            jobs.change(job, OptionalInt.of(0), action);
+        }
+        driver.run();
+        return refusal;
+    }
+
+    @Test
+    void scheduledJobsTakeNoPlaceAndFewBytes() {
+        Client worker = driver.join(1);
+        long before = driver.memory.usedBytes();
+        schedule(10_000, HOUR_MS);
+        driver.append(0);
+
+        assertThat(worker.offsets()).containsExactly(10_000L);
+        assertThat(driver.queue().figures().delayed()).isEqualTo(10_000);
+        assertThat(driver.memory.usedBytes() - before).isLessThan(10 * 10_000);
+    }
+
+    @Test
+    void belowTheFeatureLevelTheyAreOpenTasks() {
+        driver = new QueueDriver(QueueDriver.settings(false, 3, 0, 40), 64 << 20);
+        driver.join(1);
+        schedule(3, HOUR_MS);
+
+        assertThat(driver.queue().figures().delayed()).isEqualTo(3);
+        assertThat(driver.log).noneMatch(QueueRecord.OfRange.class::isInstance);
+    }
+
+    @Test
+    void jobsRunInTheOrderOfTheirTimesWithoutAWriteOfTheirRange() {
+        Client worker = driver.join(10);
+        List.of(3_000L, 1_000L, HOUR_MS, 2_000L).forEach(delayMs -> schedule(1, delayMs));
+        int written = driver.log.size();
+        driver.pass(1_900);
+        worker.settle(DONE);
+        driver.failOver();
+        driver.pass(1_100);
+
+        assertThat(worker.offsets()).containsExactly(3L, 0L);
+        assertThat(driver.log.subList(written, driver.log.size()))
+                .noneMatch(QueueRecord.OfRange.class::isInstance);
+    }
+
+    @Test
+    void dueJobsCountAsWaitingWithoutAWorker() {
+        Client worker = driver.join(1);
+        schedule(500, 2_000);
+        worker.die();
+        driver.pass(2_000);
+
+        assertThat(driver.queue().figures().waiting()).isEqualTo(500);
+        assertThat(
+                        driver.queue()
+                                .jobs(driver.now())
+                                .list(driver.topic.id, 255, Set.of(State.WAITING), 2))
+                .extracting(Job::offset)
+                .containsExactly(255L, 256L);
+    }
+
+    @Test
+    void aFullScheduleStopsTheCursorButLetsItsJobsRun() {
+        driver = begin(false, 64 << 10);
+        Client worker = driver.join(1);
+        schedule(1, 1_000);
+        schedule(2_000, HOUR_MS);
+        assertThat(driver.queue().figures().obstacle().orElseThrow())
+                .contains("scheduled jobs", "queues.max.bytes");
+
+        driver.pass(1_000);
+
+        assertThat(worker.offsets()).containsExactly(0L);
+    }
+
+    @Test
+    void aClockThatIsSetBackLosesNoJob() {
+        Client worker = driver.join(10);
+        schedule(1, HOUR_MS);
+        schedule(1, 5_000);
+        driver.pass(5_000);
+        driver.clockBehindMs = 4_000;
+        driver.pass(100);
+        schedule(1, 1_000);
+        driver.failOver();
+        driver.pass(1_000);
+
+        assertThat(worker.offsets()).containsExactly(1L, 2L);
+    }
+
+    @Test
+    void scheduledJobsWhoseRecordsAreGoneCountAsExpired() {
+        Client worker = driver.join(10);
+        schedule(600, HOUR_MS);
+        driver.queue().onLogStart(driver.topic.id, 300);
+        driver.topic.truncate(500);
+        driver.append(0);
+        driver.pass(2_000);
+        driver.failOver();
+
+        assertThat(worker.offsets()).containsExactly(500L);
+        assertThat(driver.queue().figures().entry().expired()).isEqualTo(400);
+        assertThat(driver.queue().figures().delayed()).isEqualTo(200);
+    }
+
+    @Test
+    void aDeletedQueueLeavesNoRangeAndNoSkip() {
+        Client worker = driver.join(1);
+        schedule(300, HOUR_MS);
+        schedule(1, 100);
+        driver.pass(100);
+        worker.die();
+        driver.append(0);
+        take(Action.CANCEL, driver.topic, 301);
+
+        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+
+        QueueTable table = new QueueTable();
+        Stream.concat(driver.log.stream(), driver.queues.takeRecords().stream())
+                .forEach(table::apply);
+        QueueTable.Parts left = table.queues().get(QueueDriver.QUEUE).of(driver.topic.id);
+        assertThat(List.of(left.ranges, left.skips, left.pages)).allMatch(Map::isEmpty);
+        assertThat(left.lastDue).isEmpty();
+    }
+
+    @Test
+    void aCancelledHolderIsToldAndItsFailureStartsNoRetry() {
+        Client worker = driver.join(1);
+        driver.append(0);
+
+        assertThat(take(Action.CANCEL, driver.topic, 0)).isEmpty();
+        assertThat(worker.lost).hasSize(1);
+        worker.settle(new Outcome.Retry("interrupted", OptionalLong.of(0)));
+        driver.pass(10_000);
+
+        assertThat(worker.tasks).isEmpty();
+        assertThat(driver.queue().figures().entry().cancelled()).isOne();
+    }
+
+    @Test
+    void aSkipDoesNotApplyToTheRecordThatReplacesItsOwn() {
+        driver.append(0, 0);
+        take(Action.CANCEL, driver.topic, 0);
+        take(Action.RETRY, driver.topic, 1);
+        driver.topic.truncate(0);
+        driver.append(0, 0);
+
+        Client worker = driver.join(5);
+        driver.pass(1_000);
+
+        assertThat(worker.offsets()).containsExactlyInAnyOrder(0L, 1L);
+    }
+
+    @Test
+    void aRetryKeepsTheOrderOfAnOrderedQueue() {
+        driver = begin(true, 64 << 20);
+        driver.append(7, 7, 7);
+        assertThat(take(Action.RETRY, driver.topic, 1).orElseThrow()).contains("overtake");
+        Client worker = driver.join(5);
+        worker.settle(new Outcome.Retry("busy", OptionalLong.of(HOUR_MS)));
+        assertThat(job(driver.topic, 0))
+                .extracting(Job::state, Job::attempts, Job::error)
+                .containsExactly(State.DELAYED, 1, "busy");
+
+        take(Action.CANCEL, driver.topic, 1);
+        take(Action.RETRY, driver.topic, 0);
+        assertThat(worker.offsets()).containsExactly(0L);
+        worker.settle(DONE);
+
+        assertThat(worker.offsets()).containsExactly(2L);
+    }
+
+    @Test
+    void aNewQueueKeepsWhatTheDeletedOneDiscardedAndGetsItsUnfinishedLetters() {
+        Client worker = driver.join(2);
+        driver.append(0, 0);
+        worker.settle(new Outcome.Reject("no"));
+        worker.settle(new Outcome.Reject("no"));
+        worker.die();
+        take(Action.DISCARD, driver.deadTopic, 0);
+        take(Action.REDRIVE, driver.deadTopic, 1);
+        QueueSettings settings = driver.queue().settings();
+
+        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        driver.log.addAll(driver.queues.takeRecords());
+        driver.replaceCoordinator();
+        assertThat(
+                        driver.queues.put(
+                                QueueDriver.QUEUE,
+                                settings,
+                                new TreeMap<>(),
+                                new TreeMap<>(
+                                        Map.of(
+                                                driver.deadTopic.id,
+                                                new LogPosition(2, OptionalInt.empty()))),
+                                driver.now()))
+                .isEmpty();
+
+        assertThat(List.of(job(driver.deadTopic, 0).state(), job(driver.deadTopic, 1).state()))
+                .containsExactly(State.FINISHED, State.DEAD);
+    }
+
+    @Test
+    void aRateAllowsTheTasksOfOneSecondAtOnce() {
+        driver.queue().control(new Controls(false, 10));
+        Client worker = driver.join(40);
+        driver.pass(5_000);
+        driver.append(new long[40]);
+        assertThat(worker.tasks).hasSize(10);
+
+        driver.pass(2_000);
+
+        assertThat(worker.tasks).hasSize(30);
+    }
+}
