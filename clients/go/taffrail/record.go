@@ -39,15 +39,25 @@ type Record struct {
 	AppendTime  time.Time
 	// Receipt is an opaque number by which [Consumer.CommitRecord] recognises this delivery.
 	Receipt uint64 `json:"-"`
+
+	dueMs int64 // from WithDeliverAt
 }
 
 // WithDeliverAt returns a copy that no work queue delivers before a time. It replaces an earlier
-// due time, and the zero time removes that. Consumers get the record at once.
+// due time, and the zero time removes that. Consumers get the record at once. Sending fails if the
+// topic's retention ends before that time.
 func (r Record) WithDeliverAt(due time.Time) Record {
 	if due.IsZero() {
 		return r.withoutHeader(deliverAtHeader)
 	}
-	return r.WithHeader(deliverAtHeader, strconv.FormatInt(due.UnixMilli(), 10))
+	r = r.WithHeader(deliverAtHeader, strconv.FormatInt(due.UnixMilli(), 10))
+	r.dueMs = due.UnixMilli()
+	return r
+}
+
+// WithDeliverAfter is like [Record.WithDeliverAt], for a time that is counted from this call.
+func (r Record) WithDeliverAfter(delay time.Duration) Record {
+	return r.WithDeliverAt(time.Now().Add(delay))
 }
 
 // WithHeader returns a copy with a header, which replaces all earlier ones of that name.
@@ -58,6 +68,9 @@ func (r Record) WithHeader(name, value string) Record {
 }
 
 func (r Record) withoutHeader(name string) Record {
+	if name == deliverAtHeader {
+		r.dueMs = 0
+	}
 	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h Header) bool { return h.Key == name })
 	return r
 }

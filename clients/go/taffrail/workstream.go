@@ -8,7 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -28,7 +30,7 @@ var errStaleStream = errors.New("taffrail: the worker was paused")
 
 // read keeps a Work stream open, so that the worker keeps its tasks. It returns only a final error.
 func (w *worker) read(ctx context.Context, concurrency int) error {
-	request := &pb.WorkRequest{Queue: w.queue, MaxTasks: int32(concurrency), MaxMessageBytes: maxMessageBytes}
+	request := &pb.WorkRequest{Queue: w.queue, MaxTasks: int32(concurrency), MaxMessageBytes: maxMessageBytes, Name: workerName()}
 	outage := &health{logger: w.client.logger, who: "worker of queue " + w.queue}
 	for failures, isOver := 0, false; !isOver; {
 		failure := w.client.connection.use(ctx, func(ctx context.Context, channel *grpc.ClientConn) (err error) {
@@ -220,4 +222,10 @@ func (s *settler) send(request *pb.SettleRequest) {
 	if len(late) > 0 {
 		s.client.logger.Warn("taffrail: lost tasks, whose records may run twice", "queue", s.queue, "count", len(late), "cause", late[0].GetCause())
 	}
+}
+
+// workerName returns the name by which operators know the workers of this process.
+func workerName() string {
+	host, _ := os.Hostname() // without one, the process id remains
+	return fmt.Sprintf("%.60s:%d", strings.ToValidUTF8(host, ""), os.Getpid())
 }

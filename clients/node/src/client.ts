@@ -32,7 +32,11 @@ import {
   type QueueDescription,
   QueueService,
   QueueSettingsSchema,
+  TaskAction,
+  type TaskChange,
+  type TaskDescription,
 } from "./generated/taffrail/v1/queue_service_pb.js";
+import { type Job, type ListTasksOptions, nameOf, statesOf } from "./jobs.js";
 import { withJson } from "./json.js";
 import * as lenient from "./lenient.js";
 import { type Log, summary } from "./log.js";
@@ -481,6 +485,71 @@ export class Client implements AsyncDisposable {
   async describeQueue(queue: string, given?: options.Abortable): Promise<QueueDescription> {
     check.name("the queue", queue);
     return (await this.call(QueueService.method.describeQueue, { queue }, given)).queue as QueueDescription;
+  }
+
+  /** Describes a job of a work queue, in any state. */
+  async describeTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskDescription> {
+    check.name("the queue", queue);
+    return (await this.call(QueueService.method.listTasks, { queue, tasks: [nameOf(job)] }, given)).tasks[0];
+  }
+
+  /** Returns the first unfinished jobs of a work queue. */
+  async listTasks(queue: string, given: ListTasksOptions = {}): Promise<TaskDescription[]> {
+    check.name("the queue", queue);
+    const states = statesOf(given);
+    const { limit = 100, signal } = given;
+    const found: TaskDescription[] = [];
+    for (let pageToken = ""; ; ) {
+      const request = { queue, states, pageSize: Math.min(limit - found.length, 500), pageToken };
+      const page = await this.call(QueueService.method.listTasks, request, { signal });
+      found.push(...page.tasks);
+      pageToken = page.nextPageToken;
+      if (!pageToken || found.length >= limit) return found;
+    }
+  }
+
+  /** Ends an unfinished job. Check `changed` of the result. A holder may still finish it. */
+  cancelTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+    return this.#changeTask(queue, TaskAction.CANCEL, job, given);
+  }
+
+  /** Runs a job now that waits for its due time or for a retry. */
+  retryTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+    return this.#changeTask(queue, TaskAction.RETRY, job, given);
+  }
+
+  /** Runs a job's dead letter now, with new attempts. */
+  redriveTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+    return this.#changeTask(queue, TaskAction.REDRIVE, job, given);
+  }
+
+  /** Ends a job's dead letter, so that no redrive runs it. */
+  discardTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+    return this.#changeTask(queue, TaskAction.DISCARD, job, given);
+  }
+
+  async #changeTask(queue: string, action: TaskAction, job: Job, given?: options.Abortable): Promise<TaskChange> {
+    check.name("the queue", queue);
+    const request = { queue, action, tasks: [nameOf(job)] };
+    return (await this.call(QueueService.method.changeTasks, request, given)).results[0];
+  }
+
+  /** Lets a work queue deliver no tasks until it is resumed. Running ones continue. */
+  async pauseQueue(queue: string, given?: options.Abortable): Promise<void> {
+    check.name("the queue", queue);
+    await this.call(QueueService.method.controlQueue, { queue, paused: true }, given);
+  }
+
+  async resumeQueue(queue: string, given?: options.Abortable): Promise<void> {
+    check.name("the queue", queue);
+    await this.call(QueueService.method.controlQueue, { queue, paused: false }, given);
+  }
+
+  /** Limits the tasks that a work queue delivers to all its workers. null removes the limit. */
+  async limitQueue(queue: string, perSecond: number | null, given?: options.Abortable): Promise<void> {
+    check.name("the queue", queue);
+    if (perSecond !== null) check.positive("perSecond", perSecond);
+    await this.call(QueueService.method.controlQueue, { queue, ratePerSecond: perSecond ?? 0 }, given);
   }
 
   /**

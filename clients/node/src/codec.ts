@@ -4,7 +4,7 @@ import { types } from "node:util";
 import { gunzipSync } from "node:zlib";
 import type { Codec } from "./compression.js";
 import { isUsualTime } from "./doubts.js";
-import { checkDueTime, withDueTime } from "./due.js";
+import { checkDueTime, dueTime, withDueTime } from "./due.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
 import { ignore } from "./lenient.js";
 import type { Log } from "./log.js";
@@ -29,6 +29,8 @@ export interface Prepared {
   timeMs: number;
   /** Upper bound of the encoded size. */
   size: number;
+  /** Due time of a scheduled job. */
+  dueMs?: number;
 }
 
 function toBytes(data: Data, name: string): Uint8Array {
@@ -48,10 +50,10 @@ function checkFields(record: NewRecord, log: Log): void {
     log.once("the changed partition of a record that was read is ignored: pass { partition } as an option");
   for (const field in record) {
     if (field === "value" || field === "key" || field === "headers" || field === "timestampMs") continue;
-    if (field === "deliverAt") continue;
+    if (field === "deliverAt" || field === "deliverAfter") continue;
     if ("offset" in record && CONSUMED_FIELDS.includes(field)) continue; // a consumed record is forwarded
     if (record[field as keyof NewRecord] === undefined) continue;
-    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs", "deliverAt"]);
+    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs", "deliverAt", "deliverAfter"]);
   }
 }
 
@@ -61,13 +63,12 @@ function toHeader(pair: readonly [string, Data]): readonly [Uint8Array, Uint8Arr
   return [Buffer.from(String(pair[0])), toBytes(pair[1], `${String(pair[0])} in headers`)];
 }
 
-function headersOf(record: NewRecord, log: Log): Prepared["headers"] {
+function headersOf(record: NewRecord, dueMs: number | undefined, log: Log): Prepared["headers"] {
   const given = record.headers || [];
   if (typeof given !== "object")
     throw new TypeError(`headers must be an object or a list, but found ${typeof given}`);
   const headers = (Symbol.iterator in given ? [...given] : Object.entries(given)).map(toHeader);
-  if (record.deliverAt !== undefined && record.deliverAt !== null)
-    return withDueTime(headers, record.deliverAt);
+  if (dueMs !== undefined) return withDueTime(headers, dueMs);
   for (const header of headers) checkDueTime(header, log);
   return headers;
 }
@@ -83,11 +84,12 @@ export function prepare(record: NewRecord, log: Log): Prepared {
   if (timeMs !== 0 && timeMs === record.timestampMs && !isUsualTime(timeMs) && !("offset" in record))
     log.once("timestampMs is far from the present: it counts as milliseconds since 1970");
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
-  if (!record.headers && (record.deliverAt ?? null) === null)
+  const dueMs = dueTime(record);
+  if (!record.headers && dueMs === undefined)
     return { key, value, headers: NO_HEADERS, timeMs, size };
-  const headers = headersOf(record, log);
+  const headers = headersOf(record, dueMs, log);
   headers.forEach(([name, data]) => (size += HEADER_OVERHEAD_BYTES + name.length + data.length));
-  return { key, value, headers, timeMs, size };
+  return { key, value, headers, timeMs, size, dueMs };
 }
 
 export function addHeader(record: Prepared, name: Uint8Array, text: string): void {
@@ -97,13 +99,14 @@ export function addHeader(record: Prepared, name: Uint8Array, text: string): voi
 }
 
 /** Returns a record that shares no bytes with the application. */
-export function copied({ key, value, headers, timeMs, size }: Prepared): Prepared {
+export function copied({ key, value, headers, timeMs, size, dueMs }: Prepared): Prepared {
   return {
     key: key && Buffer.from(key),
     value: value && Buffer.from(value),
     headers: headers.map(([name, data]) => [name, Buffer.from(data)]),
     timeMs,
     size,
+    dueMs,
   };
 }
 

@@ -14,6 +14,8 @@ export interface NewRecord {
   timestampMs?: number;
   /** Time before which no work queue delivers the record. Consumers get it at once. */
   deliverAt?: Date | null;
+  /** The same as a delay with a unit, such as "90s" or "7d". */
+  deliverAfter?: string | null;
 }
 
 /** Record that was read. Its key and value keep their whole batch in memory. */

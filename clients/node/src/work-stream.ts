@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Calls of one worker: its stream of tasks, and the reports of their outcomes.
+import { hostname } from "node:os";
+
 import { create, type MessageInitShape } from "@bufbuild/protobuf";
 
 import { type Channel, MAX_MESSAGE_BYTES } from "./channel.js";
@@ -35,6 +37,7 @@ export async function readTasks(
   signal: AbortSignal,
 ): Promise<void> {
   const outage = new Outage(`the worker of queue ${terms.queue}`, connection.log);
+  const name = `${hostname().slice(0, 60)}:${process.pid}`;
   let [resume, failures] = ["", 0];
 
   /** Resolves with true if another stream must follow. */
@@ -63,7 +66,7 @@ export async function readTasks(
           resume = response.resume;
           if (response.ending) resolve(true);
         };
-        const request = { ...terms, resume, maxMessageBytes: MAX_MESSAGE_BYTES };
+        const request = { ...terms, name, resume, maxMessageBytes: MAX_MESSAGE_BYTES };
         void channel
           .responses(QueueService.method.work, request, receive, own.signal)
           .then(

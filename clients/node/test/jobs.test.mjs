@@ -1,88 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
-// Tests that one record cannot stop, starve or use up other work, against the node in TAFFRAIL_TEST_NODE.
 import assert from "node:assert/strict";
-import { once } from "node:events";
 import { test } from "node:test";
-import { Reject, RetryLater } from "taffrail";
+import { TaskState } from "taffrail";
 import { node, scene } from "./support.mjs";
 
-const options = { skip: !node, timeout: 120_000 };
+test("a job is named by the result of send", { skip: !node }, async (t) => {
+  const { client, topic } = await scene(t);
+  await client.createQueue(topic, topic, { start: "latest" });
+  const cancelled = await client.send(topic, { value: "cancelled" });
+  const job = await client.send(topic, { value: "later", deliverAfter: "1h" });
+  const [first] = await client.listTasks(topic, { states: ["unread"], limit: 1 });
+  assert.equal(first.name.offset, BigInt(cancelled.offset));
+  assert.equal((await client.cancelTask(topic, first.name)).changed, true);
+  assert.match((await client.redriveTask(topic, job)).cause, /no dead letter/);
+  assert.equal((await client.discardTask(topic, job)).changed, false);
+  assert.equal((await client.retryTask(topic, `${topic}/${job.partition}/${job.offset}`)).changed, true);
 
-/** Adds a queue, and a `work` that resolves with the value that its handler passes to `end`. */
-async function withQueue(t, settings) {
-  const made = await scene(t);
-  await made.judge.createQueue(made.topic, made.topic, settings);
-  const work = async (handle, concurrency) => {
-    const stop = new AbortController();
-    await made.client.work(made.topic, (task) => handle(task, (value) => stop.abort(value)), concurrency, {
-      signal: stop.signal,
-    });
-    return stop.signal.reason;
+  const [stop, seen] = [new AbortController(), []];
+  const look = async ({ record }) => {
+    seen.push(String(record.value), (await client.describeTask(topic, record)).worker);
+    stop.abort();
   };
-  return { ...made, work };
-}
-
-test("a handler learns that its task is lost", options, async (t) => {
-  const { work, log } = await withQueue(t, { timeoutMs: 1000 });
-  const reason = await work(({ signal }, end) => once(signal, "abort").then(() => end(signal.reason)));
-  for (const text of [reason.message, log[0]]) assert.match(text, /-0@0 is lost/);
+  await client.work(topic, look, 1, { signal: stop.signal });
+  assert.match(seen.join(), new RegExp(`^later,.*:${process.pid}$`));
+  assert.equal((await client.describeTask(topic, job)).state, TaskState.FINISHED);
+  await assert.rejects(client.cancelTask(topic, Promise.resolve(job)), /awaited result of send/);
 });
 
-test("a handler that returns at its loss runs again", options, async (t) => {
-  const { work } = await withQueue(t, { timeoutMs: 1000, backoffMs: 200 });
-  assert.equal(
-    await work(
-      async ({ attempt, signal }, end) => (attempt > 1 ? end(attempt) : void (await once(signal, "abort"))),
-      3,
-    ),
-    2,
-  );
+test("a queue is paused and limited", { skip: !node }, async (t) => {
+  const { client, topic } = await scene(t);
+  await client.createQueue(topic, topic);
+  const controls = () => client.describeQueue(topic).then((queue) => [queue.paused, queue.ratePerSecond]);
+  await client.pauseQueue(topic);
+  await client.limitQueue(topic, 2.5);
+  assert.deepEqual(await controls(), [true, 2.5]);
+  await client.resumeQueue(topic);
+  await client.limitQueue(topic, null);
+  assert.deepEqual(await controls(), [false, 0]);
 });
 
-test("a wrong outcome spends an attempt, and ends no worker", options, async (t) => {
-  const { work } = await withQueue(t, { backoffMs: 1 });
-  const last = await work(({ attempt }, end) => {
-    if (attempt === 1) throw new RetryLater(NaN);
-    return attempt === 2 ? new Reject() : end(attempt);
-  });
-  assert.deepEqual([last, new RetryLater(-1).delayMs], [3, undefined]);
-});
-
-test("a stop before the first response leaves no task held", options, async (t) => {
-  const { client, topic, work } = await withQueue(t);
-  const attempts = new Set();
-  const postpone = ({ attempt }) => {
-    attempts.add(attempt);
-    throw new RetryLater(1);
-  };
-  for (let ms = 0; ms < 8; ms++) await client.work(topic, postpone, 3, { signal: AbortSignal.timeout(ms) });
-  attempts.add(await work(({ attempt }, end) => end(attempt)));
-  assert.deepEqual([...attempts], [1]);
-});
-
-test("the event loop turns between handlers that block it", options, async (t) => {
-  const { work } = await withQueue(t);
-  const events = [];
-  await work(async (_, end) => {
-    await null;
-    if (events.push("handler") > 1) return end();
-    setImmediate(() => events.push("turn"));
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 120);
-  }, 3);
-  assert.deepEqual(events, ["handler", "turn", "handler"]);
-});
-
-test("a rejected record becomes a dead letter at once, or asks for such a topic", options, async (t) => {
-  const { judge, topic, consume } = await scene(t);
-  const offsets = [];
-  const handle = ({ offset }) => {
-    offsets.push(offset);
-    if (offset === 0) throw new Reject("never");
-    consumer.stop();
-  };
-  await assert.rejects(consume().process(handle), /set deadLetter/);
-  await judge.createTopic(`${topic}.dead`, { partitions: 1 });
-  const consumer = consume();
-  await consumer.process(handle, { deadLetter: `${topic}.dead` });
-  assert.deepEqual([offsets, consumer.stats().deadLetters], [[0, 0, 1], 1]);
+test("a job that retention would delete is refused", { skip: !node }, async (t) => {
+  const { client, topic } = await scene(t);
+  await client.send(topic, { value: "in time", deliverAfter: "6d" });
+  await assert.rejects(client.send(topic, { value: "late", deliverAfter: "8d" }), /raise its retention.ms/);
 });

@@ -64,6 +64,7 @@ const TABLE = {
       timestampMs: NUMBER,
       deliverAt: [0, Date.now(), new Date(SECONDS), new Date(NaN)],
       deliver_at: [new Date()],
+      deliverAfter: [5, "5", "-1s", new Date()],
     },
     warned: [
       { timestampMs: SECONDS },

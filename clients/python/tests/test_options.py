@@ -32,6 +32,7 @@ RECORD = {
     "partition": [-1, 0.5, "1"],
     "timestamp_ms": [-1, nan, NOW],
     "deliver_at": [0, SECONDS, timedelta(1), datetime.now(), datetime.fromtimestamp(60, UTC)],
+    "deliver_after": [*TIME, SECONDS, NOW],
 }
 RETRY = {
     "on_failure": ["drop", "dead_letter"],

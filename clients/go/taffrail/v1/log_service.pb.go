@@ -3093,6 +3093,7 @@ type TopicLeaders struct {
 	TopicId       string                 `protobuf:"bytes,2,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"`
 	Partitioner   Partitioner            `protobuf:"varint,3,opt,name=partitioner,proto3,enum=taffrail.v1.Partitioner" json:"partitioner,omitempty"`
 	Partitions    []*PartitionLeader     `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	RetentionMs   *int64                 `protobuf:"varint,5,opt,name=retention_ms,json=retentionMs,proto3,oneof" json:"retention_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3153,6 +3154,13 @@ func (x *TopicLeaders) GetPartitions() []*PartitionLeader {
 		return x.Partitions
 	}
 	return nil
+}
+
+func (x *TopicLeaders) GetRetentionMs() int64 {
+	if x != nil && x.RetentionMs != nil {
+		return *x.RetentionMs
+	}
+	return 0
 }
 
 type PartitionLeader struct {
@@ -3601,14 +3609,16 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\rfeature_level\x18\b \x01(\x05R\ffeatureLevel\";\n" +
 	"\x0fMetadataVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x03R\x04term\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x03R\x05index\"\xb9\x01\n" +
+	"\x05index\x18\x02 \x01(\x03R\x05index\"\xf2\x01\n" +
 	"\fTopicLeaders\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12:\n" +
 	"\vpartitioner\x18\x03 \x01(\x0e2\x18.taffrail.v1.PartitionerR\vpartitioner\x12<\n" +
 	"\n" +
 	"partitions\x18\x04 \x03(\v2\x1c.taffrail.v1.PartitionLeaderR\n" +
-	"partitions\"\xff\x01\n" +
+	"partitions\x12&\n" +
+	"\fretention_ms\x18\x05 \x01(\x03H\x00R\vretentionMs\x88\x01\x01B\x0f\n" +
+	"\r_retention_ms\"\xff\x01\n" +
 	"\x0fPartitionLeader\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12 \n" +
 	"\tleader_id\x18\x02 \x01(\x05H\x00R\bleaderId\x88\x01\x01\x12!\n" +
@@ -3841,6 +3851,7 @@ func file_taffrail_v1_log_service_proto_init() {
 	}
 	file_taffrail_v1_log_service_proto_msgTypes[25].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[26].OneofWrappers = []any{}
+	file_taffrail_v1_log_service_proto_msgTypes[31].OneofWrappers = []any{}
 	file_taffrail_v1_log_service_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -70,6 +70,131 @@ func (PutMode) EnumDescriptor() ([]byte, []int) {
 	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{0}
 }
 
+type TaskState int32
+
+const (
+	TaskState_TASK_STATE_UNSPECIFIED      TaskState = 0
+	TaskState_TASK_STATE_UNREAD           TaskState = 1
+	TaskState_TASK_STATE_DELAYED          TaskState = 2
+	TaskState_TASK_STATE_WAITING          TaskState = 3
+	TaskState_TASK_STATE_HELD             TaskState = 4
+	TaskState_TASK_STATE_DYING            TaskState = 5
+	TaskState_TASK_STATE_DEAD             TaskState = 6
+	TaskState_TASK_STATE_FINISHED         TaskState = 7
+	TaskState_TASK_STATE_FINISHED_OR_DEAD TaskState = 8
+	TaskState_TASK_STATE_ABSENT           TaskState = 9
+)
+
+// Enum value maps for TaskState.
+var (
+	TaskState_name = map[int32]string{
+		0: "TASK_STATE_UNSPECIFIED",
+		1: "TASK_STATE_UNREAD",
+		2: "TASK_STATE_DELAYED",
+		3: "TASK_STATE_WAITING",
+		4: "TASK_STATE_HELD",
+		5: "TASK_STATE_DYING",
+		6: "TASK_STATE_DEAD",
+		7: "TASK_STATE_FINISHED",
+		8: "TASK_STATE_FINISHED_OR_DEAD",
+		9: "TASK_STATE_ABSENT",
+	}
+	TaskState_value = map[string]int32{
+		"TASK_STATE_UNSPECIFIED":      0,
+		"TASK_STATE_UNREAD":           1,
+		"TASK_STATE_DELAYED":          2,
+		"TASK_STATE_WAITING":          3,
+		"TASK_STATE_HELD":             4,
+		"TASK_STATE_DYING":            5,
+		"TASK_STATE_DEAD":             6,
+		"TASK_STATE_FINISHED":         7,
+		"TASK_STATE_FINISHED_OR_DEAD": 8,
+		"TASK_STATE_ABSENT":           9,
+	}
+)
+
+func (x TaskState) Enum() *TaskState {
+	p := new(TaskState)
+	*p = x
+	return p
+}
+
+func (x TaskState) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TaskState) Descriptor() protoreflect.EnumDescriptor {
+	return file_taffrail_v1_queue_service_proto_enumTypes[1].Descriptor()
+}
+
+func (TaskState) Type() protoreflect.EnumType {
+	return &file_taffrail_v1_queue_service_proto_enumTypes[1]
+}
+
+func (x TaskState) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TaskState.Descriptor instead.
+func (TaskState) EnumDescriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{1}
+}
+
+type TaskAction int32
+
+const (
+	TaskAction_TASK_ACTION_UNSPECIFIED TaskAction = 0
+	TaskAction_TASK_ACTION_CANCEL      TaskAction = 1
+	TaskAction_TASK_ACTION_RETRY       TaskAction = 2
+	TaskAction_TASK_ACTION_REDRIVE     TaskAction = 3
+	TaskAction_TASK_ACTION_DISCARD     TaskAction = 4
+)
+
+// Enum value maps for TaskAction.
+var (
+	TaskAction_name = map[int32]string{
+		0: "TASK_ACTION_UNSPECIFIED",
+		1: "TASK_ACTION_CANCEL",
+		2: "TASK_ACTION_RETRY",
+		3: "TASK_ACTION_REDRIVE",
+		4: "TASK_ACTION_DISCARD",
+	}
+	TaskAction_value = map[string]int32{
+		"TASK_ACTION_UNSPECIFIED": 0,
+		"TASK_ACTION_CANCEL":      1,
+		"TASK_ACTION_RETRY":       2,
+		"TASK_ACTION_REDRIVE":     3,
+		"TASK_ACTION_DISCARD":     4,
+	}
+)
+
+func (x TaskAction) Enum() *TaskAction {
+	p := new(TaskAction)
+	*p = x
+	return p
+}
+
+func (x TaskAction) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (TaskAction) Descriptor() protoreflect.EnumDescriptor {
+	return file_taffrail_v1_queue_service_proto_enumTypes[2].Descriptor()
+}
+
+func (TaskAction) Type() protoreflect.EnumType {
+	return &file_taffrail_v1_queue_service_proto_enumTypes[2]
+}
+
+func (x TaskAction) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use TaskAction.Descriptor instead.
+func (TaskAction) EnumDescriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{2}
+}
+
 type QueueSettings struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -184,6 +309,7 @@ type WorkRequest struct {
 	MaxTasks        int32                  `protobuf:"varint,2,opt,name=max_tasks,json=maxTasks,proto3" json:"max_tasks,omitempty"`
 	MaxMessageBytes int32                  `protobuf:"varint,3,opt,name=max_message_bytes,json=maxMessageBytes,proto3" json:"max_message_bytes,omitempty"`
 	Resume          string                 `protobuf:"bytes,4,opt,name=resume,proto3" json:"resume,omitempty"`
+	Name            string                 `protobuf:"bytes,5,opt,name=name,proto3" json:"name,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -242,6 +368,13 @@ func (x *WorkRequest) GetMaxMessageBytes() int32 {
 func (x *WorkRequest) GetResume() string {
 	if x != nil {
 		return x.Resume
+	}
+	return ""
+}
+
+func (x *WorkRequest) GetName() string {
+	if x != nil {
+		return x.Name
 	}
 	return ""
 }
@@ -973,6 +1106,9 @@ type QueueDescription struct {
 	OldestDueAgeMs          *int64                 `protobuf:"varint,15,opt,name=oldest_due_age_ms,json=oldestDueAgeMs,proto3,oneof" json:"oldest_due_age_ms,omitempty"`
 	UnreadCountExact        bool                   `protobuf:"varint,16,opt,name=unread_count_exact,json=unreadCountExact,proto3" json:"unread_count_exact,omitempty"`
 	DeadLetterCountExact    bool                   `protobuf:"varint,17,opt,name=dead_letter_count_exact,json=deadLetterCountExact,proto3" json:"dead_letter_count_exact,omitempty"`
+	Paused                  bool                   `protobuf:"varint,18,opt,name=paused,proto3" json:"paused,omitempty"`
+	RatePerSecond           float64                `protobuf:"fixed64,19,opt,name=rate_per_second,json=ratePerSecond,proto3" json:"rate_per_second,omitempty"`
+	CancelledTotal          int64                  `protobuf:"varint,20,opt,name=cancelled_total,json=cancelledTotal,proto3" json:"cancelled_total,omitempty"`
 	unknownFields           protoimpl.UnknownFields
 	sizeCache               protoimpl.SizeCache
 }
@@ -1126,6 +1262,27 @@ func (x *QueueDescription) GetDeadLetterCountExact() bool {
 	return false
 }
 
+func (x *QueueDescription) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *QueueDescription) GetRatePerSecond() float64 {
+	if x != nil {
+		return x.RatePerSecond
+	}
+	return 0
+}
+
+func (x *QueueDescription) GetCancelledTotal() int64 {
+	if x != nil {
+		return x.CancelledTotal
+	}
+	return 0
+}
+
 type DescribeQueueRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
@@ -1174,6 +1331,7 @@ type DescribeQueueResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Queue         *QueueDescription      `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
 	Partitions    []*QueuePartition      `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Workers       []*QueueWorker         `protobuf:"bytes,3,rep,name=workers,proto3" json:"workers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1222,6 +1380,81 @@ func (x *DescribeQueueResponse) GetPartitions() []*QueuePartition {
 	return nil
 }
 
+func (x *DescribeQueueResponse) GetWorkers() []*QueueWorker {
+	if x != nil {
+		return x.Workers
+	}
+	return nil
+}
+
+type QueueWorker struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	HeldCount     int32                  `protobuf:"varint,2,opt,name=held_count,json=heldCount,proto3" json:"held_count,omitempty"`
+	LostCount     int32                  `protobuf:"varint,3,opt,name=lost_count,json=lostCount,proto3" json:"lost_count,omitempty"`
+	MaxTasks      int32                  `protobuf:"varint,4,opt,name=max_tasks,json=maxTasks,proto3" json:"max_tasks,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *QueueWorker) Reset() {
+	*x = QueueWorker{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *QueueWorker) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*QueueWorker) ProtoMessage() {}
+
+func (x *QueueWorker) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use QueueWorker.ProtoReflect.Descriptor instead.
+func (*QueueWorker) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *QueueWorker) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *QueueWorker) GetHeldCount() int32 {
+	if x != nil {
+		return x.HeldCount
+	}
+	return 0
+}
+
+func (x *QueueWorker) GetLostCount() int32 {
+	if x != nil {
+		return x.LostCount
+	}
+	return 0
+}
+
+func (x *QueueWorker) GetMaxTasks() int32 {
+	if x != nil {
+		return x.MaxTasks
+	}
+	return 0
+}
+
 type QueuePartition struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Topic            string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -1237,7 +1470,7 @@ type QueuePartition struct {
 
 func (x *QueuePartition) Reset() {
 	*x = QueuePartition{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1249,7 +1482,7 @@ func (x *QueuePartition) String() string {
 func (*QueuePartition) ProtoMessage() {}
 
 func (x *QueuePartition) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[16]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1262,7 +1495,7 @@ func (x *QueuePartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueuePartition.ProtoReflect.Descriptor instead.
 func (*QueuePartition) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{16}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *QueuePartition) GetTopic() string {
@@ -1324,7 +1557,7 @@ type RedriveRequest struct {
 
 func (x *RedriveRequest) Reset() {
 	*x = RedriveRequest{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1336,7 +1569,7 @@ func (x *RedriveRequest) String() string {
 func (*RedriveRequest) ProtoMessage() {}
 
 func (x *RedriveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[17]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1349,7 +1582,7 @@ func (x *RedriveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveRequest.ProtoReflect.Descriptor instead.
 func (*RedriveRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{17}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *RedriveRequest) GetQueue() string {
@@ -1376,7 +1609,7 @@ type RedriveResponse struct {
 
 func (x *RedriveResponse) Reset() {
 	*x = RedriveResponse{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1388,7 +1621,7 @@ func (x *RedriveResponse) String() string {
 func (*RedriveResponse) ProtoMessage() {}
 
 func (x *RedriveResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[18]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1401,7 +1634,7 @@ func (x *RedriveResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RedriveResponse.ProtoReflect.Descriptor instead.
 func (*RedriveResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{18}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *RedriveResponse) GetDeadLetterCount() int64 {
@@ -1429,7 +1662,7 @@ type ResetQueueRequest struct {
 
 func (x *ResetQueueRequest) Reset() {
 	*x = ResetQueueRequest{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1674,7 @@ func (x *ResetQueueRequest) String() string {
 func (*ResetQueueRequest) ProtoMessage() {}
 
 func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[19]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1687,7 @@ func (x *ResetQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueRequest.ProtoReflect.Descriptor instead.
 func (*ResetQueueRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{19}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ResetQueueRequest) GetQueue() string {
@@ -1487,7 +1720,7 @@ type ResetQueueResponse struct {
 
 func (x *ResetQueueResponse) Reset() {
 	*x = ResetQueueResponse{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1499,7 +1732,7 @@ func (x *ResetQueueResponse) String() string {
 func (*ResetQueueResponse) ProtoMessage() {}
 
 func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[20]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1512,7 +1745,7 @@ func (x *ResetQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetQueueResponse.ProtoReflect.Descriptor instead.
 func (*ResetQueueResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{20}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ResetQueueResponse) GetPartitions() []*QueueReset {
@@ -1536,7 +1769,7 @@ type QueueReset struct {
 
 func (x *QueueReset) Reset() {
 	*x = QueueReset{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1548,7 +1781,7 @@ func (x *QueueReset) String() string {
 func (*QueueReset) ProtoMessage() {}
 
 func (x *QueueReset) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[21]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1561,7 +1794,7 @@ func (x *QueueReset) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use QueueReset.ProtoReflect.Descriptor instead.
 func (*QueueReset) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{21}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *QueueReset) GetPartition() int32 {
@@ -1616,7 +1849,7 @@ type DeleteQueueRequest struct {
 
 func (x *DeleteQueueRequest) Reset() {
 	*x = DeleteQueueRequest{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1628,7 +1861,7 @@ func (x *DeleteQueueRequest) String() string {
 func (*DeleteQueueRequest) ProtoMessage() {}
 
 func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[22]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1641,7 +1874,7 @@ func (x *DeleteQueueRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueRequest.ProtoReflect.Descriptor instead.
 func (*DeleteQueueRequest) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{22}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *DeleteQueueRequest) GetQueue() string {
@@ -1666,7 +1899,7 @@ type DeleteQueueResponse struct {
 
 func (x *DeleteQueueResponse) Reset() {
 	*x = DeleteQueueResponse{}
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1678,7 +1911,7 @@ func (x *DeleteQueueResponse) String() string {
 func (*DeleteQueueResponse) ProtoMessage() {}
 
 func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_taffrail_v1_queue_service_proto_msgTypes[23]
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1691,7 +1924,587 @@ func (x *DeleteQueueResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteQueueResponse.ProtoReflect.Descriptor instead.
 func (*DeleteQueueResponse) Descriptor() ([]byte, []int) {
-	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{23}
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{24}
+}
+
+type TaskName struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskName) Reset() {
+	*x = TaskName{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[25]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskName) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskName) ProtoMessage() {}
+
+func (x *TaskName) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[25]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskName.ProtoReflect.Descriptor instead.
+func (*TaskName) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{25}
+}
+
+func (x *TaskName) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *TaskName) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *TaskName) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+type TaskDescription struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          *TaskName              `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	State         TaskState              `protobuf:"varint,2,opt,name=state,proto3,enum=taffrail.v1.TaskState" json:"state,omitempty"`
+	Attempts      int32                  `protobuf:"varint,3,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	DueTimeMs     *int64                 `protobuf:"varint,4,opt,name=due_time_ms,json=dueTimeMs,proto3,oneof" json:"due_time_ms,omitempty"`
+	LastError     string                 `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
+	Worker        string                 `protobuf:"bytes,6,opt,name=worker,proto3" json:"worker,omitempty"`
+	Letter        *TaskName              `protobuf:"bytes,7,opt,name=letter,proto3" json:"letter,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskDescription) Reset() {
+	*x = TaskDescription{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[26]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskDescription) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskDescription) ProtoMessage() {}
+
+func (x *TaskDescription) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[26]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskDescription.ProtoReflect.Descriptor instead.
+func (*TaskDescription) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{26}
+}
+
+func (x *TaskDescription) GetName() *TaskName {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *TaskDescription) GetState() TaskState {
+	if x != nil {
+		return x.State
+	}
+	return TaskState_TASK_STATE_UNSPECIFIED
+}
+
+func (x *TaskDescription) GetAttempts() int32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
+func (x *TaskDescription) GetDueTimeMs() int64 {
+	if x != nil && x.DueTimeMs != nil {
+		return *x.DueTimeMs
+	}
+	return 0
+}
+
+func (x *TaskDescription) GetLastError() string {
+	if x != nil {
+		return x.LastError
+	}
+	return ""
+}
+
+func (x *TaskDescription) GetWorker() string {
+	if x != nil {
+		return x.Worker
+	}
+	return ""
+}
+
+func (x *TaskDescription) GetLetter() *TaskName {
+	if x != nil {
+		return x.Letter
+	}
+	return nil
+}
+
+type ListTasksRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	States        []TaskState            `protobuf:"varint,2,rep,packed,name=states,proto3,enum=taffrail.v1.TaskState" json:"states,omitempty"`
+	Tasks         []*TaskName            `protobuf:"bytes,3,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	PageSize      int32                  `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken     string                 `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTasksRequest) Reset() {
+	*x = ListTasksRequest{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTasksRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTasksRequest) ProtoMessage() {}
+
+func (x *ListTasksRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTasksRequest.ProtoReflect.Descriptor instead.
+func (*ListTasksRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *ListTasksRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ListTasksRequest) GetStates() []TaskState {
+	if x != nil {
+		return x.States
+	}
+	return nil
+}
+
+func (x *ListTasksRequest) GetTasks() []*TaskName {
+	if x != nil {
+		return x.Tasks
+	}
+	return nil
+}
+
+func (x *ListTasksRequest) GetPageSize() int32 {
+	if x != nil {
+		return x.PageSize
+	}
+	return 0
+}
+
+func (x *ListTasksRequest) GetPageToken() string {
+	if x != nil {
+		return x.PageToken
+	}
+	return ""
+}
+
+type ListTasksResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Tasks         []*TaskDescription     `protobuf:"bytes,1,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	NextPageToken string                 `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ListTasksResponse) Reset() {
+	*x = ListTasksResponse{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ListTasksResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ListTasksResponse) ProtoMessage() {}
+
+func (x *ListTasksResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ListTasksResponse.ProtoReflect.Descriptor instead.
+func (*ListTasksResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *ListTasksResponse) GetTasks() []*TaskDescription {
+	if x != nil {
+		return x.Tasks
+	}
+	return nil
+}
+
+func (x *ListTasksResponse) GetNextPageToken() string {
+	if x != nil {
+		return x.NextPageToken
+	}
+	return ""
+}
+
+type ChangeTasksRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Action        TaskAction             `protobuf:"varint,2,opt,name=action,proto3,enum=taffrail.v1.TaskAction" json:"action,omitempty"`
+	Tasks         []*TaskName            `protobuf:"bytes,3,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	ValidateOnly  bool                   `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeTasksRequest) Reset() {
+	*x = ChangeTasksRequest{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTasksRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTasksRequest) ProtoMessage() {}
+
+func (x *ChangeTasksRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTasksRequest.ProtoReflect.Descriptor instead.
+func (*ChangeTasksRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *ChangeTasksRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ChangeTasksRequest) GetAction() TaskAction {
+	if x != nil {
+		return x.Action
+	}
+	return TaskAction_TASK_ACTION_UNSPECIFIED
+}
+
+func (x *ChangeTasksRequest) GetTasks() []*TaskName {
+	if x != nil {
+		return x.Tasks
+	}
+	return nil
+}
+
+func (x *ChangeTasksRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type ChangeTasksResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Results       []*TaskChange          `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ChangeTasksResponse) Reset() {
+	*x = ChangeTasksResponse{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ChangeTasksResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ChangeTasksResponse) ProtoMessage() {}
+
+func (x *ChangeTasksResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ChangeTasksResponse.ProtoReflect.Descriptor instead.
+func (*ChangeTasksResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *ChangeTasksResponse) GetResults() []*TaskChange {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type TaskChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          *TaskName              `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	PreviousState TaskState              `protobuf:"varint,2,opt,name=previous_state,json=previousState,proto3,enum=taffrail.v1.TaskState" json:"previous_state,omitempty"`
+	Changed       bool                   `protobuf:"varint,3,opt,name=changed,proto3" json:"changed,omitempty"`
+	Cause         string                 `protobuf:"bytes,4,opt,name=cause,proto3" json:"cause,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskChange) Reset() {
+	*x = TaskChange{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskChange) ProtoMessage() {}
+
+func (x *TaskChange) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskChange.ProtoReflect.Descriptor instead.
+func (*TaskChange) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{31}
+}
+
+func (x *TaskChange) GetName() *TaskName {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *TaskChange) GetPreviousState() TaskState {
+	if x != nil {
+		return x.PreviousState
+	}
+	return TaskState_TASK_STATE_UNSPECIFIED
+}
+
+func (x *TaskChange) GetChanged() bool {
+	if x != nil {
+		return x.Changed
+	}
+	return false
+}
+
+func (x *TaskChange) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
+}
+
+type ControlQueueRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Queue         string                 `protobuf:"bytes,1,opt,name=queue,proto3" json:"queue,omitempty"`
+	Paused        *bool                  `protobuf:"varint,2,opt,name=paused,proto3,oneof" json:"paused,omitempty"`
+	RatePerSecond *float64               `protobuf:"fixed64,3,opt,name=rate_per_second,json=ratePerSecond,proto3,oneof" json:"rate_per_second,omitempty"`
+	ValidateOnly  bool                   `protobuf:"varint,4,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlQueueRequest) Reset() {
+	*x = ControlQueueRequest{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[32]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlQueueRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlQueueRequest) ProtoMessage() {}
+
+func (x *ControlQueueRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[32]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlQueueRequest.ProtoReflect.Descriptor instead.
+func (*ControlQueueRequest) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{32}
+}
+
+func (x *ControlQueueRequest) GetQueue() string {
+	if x != nil {
+		return x.Queue
+	}
+	return ""
+}
+
+func (x *ControlQueueRequest) GetPaused() bool {
+	if x != nil && x.Paused != nil {
+		return *x.Paused
+	}
+	return false
+}
+
+func (x *ControlQueueRequest) GetRatePerSecond() float64 {
+	if x != nil && x.RatePerSecond != nil {
+		return *x.RatePerSecond
+	}
+	return 0
+}
+
+func (x *ControlQueueRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
+type ControlQueueResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Paused        bool                   `protobuf:"varint,1,opt,name=paused,proto3" json:"paused,omitempty"`
+	RatePerSecond float64                `protobuf:"fixed64,2,opt,name=rate_per_second,json=ratePerSecond,proto3" json:"rate_per_second,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ControlQueueResponse) Reset() {
+	*x = ControlQueueResponse{}
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[33]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ControlQueueResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ControlQueueResponse) ProtoMessage() {}
+
+func (x *ControlQueueResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_taffrail_v1_queue_service_proto_msgTypes[33]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ControlQueueResponse.ProtoReflect.Descriptor instead.
+func (*ControlQueueResponse) Descriptor() ([]byte, []int) {
+	return file_taffrail_v1_queue_service_proto_rawDescGZIP(), []int{33}
+}
+
+func (x *ControlQueueResponse) GetPaused() bool {
+	if x != nil {
+		return x.Paused
+	}
+	return false
+}
+
+func (x *ControlQueueResponse) GetRatePerSecond() float64 {
+	if x != nil {
+		return x.RatePerSecond
+	}
+	return 0
 }
 
 var File_taffrail_v1_queue_service_proto protoreflect.FileDescriptor
@@ -1711,12 +2524,13 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\n" +
 	"timeout_ms\x18\a \x01(\x03R\ttimeoutMs\x12\x19\n" +
 	"\bdelay_ms\x18\b \x01(\x03R\adelayMs\x12\x19\n" +
-	"\bmax_open\x18\t \x01(\x05R\amaxOpen\"\x84\x01\n" +
+	"\bmax_open\x18\t \x01(\x05R\amaxOpen\"\x98\x01\n" +
 	"\vWorkRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1b\n" +
 	"\tmax_tasks\x18\x02 \x01(\x05R\bmaxTasks\x12*\n" +
 	"\x11max_message_bytes\x18\x03 \x01(\x05R\x0fmaxMessageBytes\x12\x16\n" +
-	"\x06resume\x18\x04 \x01(\tR\x06resume\"{\n" +
+	"\x06resume\x18\x04 \x01(\tR\x06resume\x12\x12\n" +
+	"\x04name\x18\x05 \x01(\tR\x04name\"{\n" +
 	"\fWorkResponse\x12'\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.taffrail.v1.TaskR\x05tasks\x12\x12\n" +
 	"\x04lost\x18\x02 \x03(\tR\x04lost\x12\x16\n" +
@@ -1770,7 +2584,7 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"page_token\x18\x02 \x01(\tR\tpageToken\"s\n" +
 	"\x12ListQueuesResponse\x125\n" +
 	"\x06queues\x18\x01 \x03(\v2\x1d.taffrail.v1.QueueDescriptionR\x06queues\x12&\n" +
-	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\x8e\x06\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xf7\x06\n" +
 	"\x10QueueDescription\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x126\n" +
 	"\bsettings\x18\x02 \x01(\v2\x1a.taffrail.v1.QueueSettingsR\bsettings\x12!\n" +
@@ -1792,18 +2606,29 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x1adead_letters_expired_total\x18\x0e \x01(\x03R\x17deadLettersExpiredTotal\x12.\n" +
 	"\x11oldest_due_age_ms\x18\x0f \x01(\x03H\x03R\x0eoldestDueAgeMs\x88\x01\x01\x12,\n" +
 	"\x12unread_count_exact\x18\x10 \x01(\bR\x10unreadCountExact\x125\n" +
-	"\x17dead_letter_count_exact\x18\x11 \x01(\bR\x14deadLetterCountExactB\x0f\n" +
+	"\x17dead_letter_count_exact\x18\x11 \x01(\bR\x14deadLetterCountExact\x12\x16\n" +
+	"\x06paused\x18\x12 \x01(\bR\x06paused\x12&\n" +
+	"\x0frate_per_second\x18\x13 \x01(\x01R\rratePerSecond\x12'\n" +
+	"\x0fcancelled_total\x18\x14 \x01(\x03R\x0ecancelledTotalB\x0f\n" +
 	"\r_unread_countB\x14\n" +
 	"\x12_dead_letter_countB\x10\n" +
 	"\x0e_oldest_age_msB\x14\n" +
 	"\x12_oldest_due_age_ms\",\n" +
 	"\x14DescribeQueueRequest\x12\x14\n" +
-	"\x05queue\x18\x01 \x01(\tR\x05queue\"\x89\x01\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\"\xbd\x01\n" +
 	"\x15DescribeQueueResponse\x123\n" +
 	"\x05queue\x18\x01 \x01(\v2\x1d.taffrail.v1.QueueDescriptionR\x05queue\x12;\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1b.taffrail.v1.QueuePartitionR\n" +
-	"partitions\"\xa3\x02\n" +
+	"partitions\x122\n" +
+	"\aworkers\x18\x03 \x03(\v2\x18.taffrail.v1.QueueWorkerR\aworkers\"|\n" +
+	"\vQueueWorker\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1d\n" +
+	"\n" +
+	"held_count\x18\x02 \x01(\x05R\theldCount\x12\x1d\n" +
+	"\n" +
+	"lost_count\x18\x03 \x01(\x05R\tlostCount\x12\x1b\n" +
+	"\tmax_tasks\x18\x04 \x01(\x05R\bmaxTasks\"\xa3\x02\n" +
 	"\x0eQueuePartition\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12+\n" +
@@ -1843,11 +2668,76 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteQueueResponse*L\n" +
+	"\x13DeleteQueueResponse\"V\n" +
+	"\bTaskName\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\"\xa1\x02\n" +
+	"\x0fTaskDescription\x12)\n" +
+	"\x04name\x18\x01 \x01(\v2\x15.taffrail.v1.TaskNameR\x04name\x12,\n" +
+	"\x05state\x18\x02 \x01(\x0e2\x16.taffrail.v1.TaskStateR\x05state\x12\x1a\n" +
+	"\battempts\x18\x03 \x01(\x05R\battempts\x12#\n" +
+	"\vdue_time_ms\x18\x04 \x01(\x03H\x00R\tdueTimeMs\x88\x01\x01\x12\x1d\n" +
+	"\n" +
+	"last_error\x18\x05 \x01(\tR\tlastError\x12\x16\n" +
+	"\x06worker\x18\x06 \x01(\tR\x06worker\x12-\n" +
+	"\x06letter\x18\a \x01(\v2\x15.taffrail.v1.TaskNameR\x06letterB\x0e\n" +
+	"\f_due_time_ms\"\xc1\x01\n" +
+	"\x10ListTasksRequest\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12.\n" +
+	"\x06states\x18\x02 \x03(\x0e2\x16.taffrail.v1.TaskStateR\x06states\x12+\n" +
+	"\x05tasks\x18\x03 \x03(\v2\x15.taffrail.v1.TaskNameR\x05tasks\x12\x1b\n" +
+	"\tpage_size\x18\x04 \x01(\x05R\bpageSize\x12\x1d\n" +
+	"\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\"o\n" +
+	"\x11ListTasksResponse\x122\n" +
+	"\x05tasks\x18\x01 \x03(\v2\x1c.taffrail.v1.TaskDescriptionR\x05tasks\x12&\n" +
+	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xad\x01\n" +
+	"\x12ChangeTasksRequest\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12/\n" +
+	"\x06action\x18\x02 \x01(\x0e2\x17.taffrail.v1.TaskActionR\x06action\x12+\n" +
+	"\x05tasks\x18\x03 \x03(\v2\x15.taffrail.v1.TaskNameR\x05tasks\x12#\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnly\"H\n" +
+	"\x13ChangeTasksResponse\x121\n" +
+	"\aresults\x18\x01 \x03(\v2\x17.taffrail.v1.TaskChangeR\aresults\"\xa6\x01\n" +
+	"\n" +
+	"TaskChange\x12)\n" +
+	"\x04name\x18\x01 \x01(\v2\x15.taffrail.v1.TaskNameR\x04name\x12=\n" +
+	"\x0eprevious_state\x18\x02 \x01(\x0e2\x16.taffrail.v1.TaskStateR\rpreviousState\x12\x18\n" +
+	"\achanged\x18\x03 \x01(\bR\achanged\x12\x14\n" +
+	"\x05cause\x18\x04 \x01(\tR\x05cause\"\xb9\x01\n" +
+	"\x13ControlQueueRequest\x12\x14\n" +
+	"\x05queue\x18\x01 \x01(\tR\x05queue\x12\x1b\n" +
+	"\x06paused\x18\x02 \x01(\bH\x00R\x06paused\x88\x01\x01\x12+\n" +
+	"\x0frate_per_second\x18\x03 \x01(\x01H\x01R\rratePerSecond\x88\x01\x01\x12#\n" +
+	"\rvalidate_only\x18\x04 \x01(\bR\fvalidateOnlyB\t\n" +
+	"\a_pausedB\x12\n" +
+	"\x10_rate_per_second\"V\n" +
+	"\x14ControlQueueResponse\x12\x16\n" +
+	"\x06paused\x18\x01 \x01(\bR\x06paused\x12&\n" +
+	"\x0frate_per_second\x18\x02 \x01(\x01R\rratePerSecond*L\n" +
 	"\aPutMode\x12\x18\n" +
 	"\x14PUT_MODE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fPUT_MODE_CREATE\x10\x01\x12\x12\n" +
-	"\x0ePUT_MODE_ALTER\x10\x022\xe7\x04\n" +
+	"\x0ePUT_MODE_ALTER\x10\x02*\xff\x01\n" +
+	"\tTaskState\x12\x1a\n" +
+	"\x16TASK_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
+	"\x11TASK_STATE_UNREAD\x10\x01\x12\x16\n" +
+	"\x12TASK_STATE_DELAYED\x10\x02\x12\x16\n" +
+	"\x12TASK_STATE_WAITING\x10\x03\x12\x13\n" +
+	"\x0fTASK_STATE_HELD\x10\x04\x12\x14\n" +
+	"\x10TASK_STATE_DYING\x10\x05\x12\x13\n" +
+	"\x0fTASK_STATE_DEAD\x10\x06\x12\x17\n" +
+	"\x13TASK_STATE_FINISHED\x10\a\x12\x1f\n" +
+	"\x1bTASK_STATE_FINISHED_OR_DEAD\x10\b\x12\x15\n" +
+	"\x11TASK_STATE_ABSENT\x10\t*\x8a\x01\n" +
+	"\n" +
+	"TaskAction\x12\x1b\n" +
+	"\x17TASK_ACTION_UNSPECIFIED\x10\x00\x12\x16\n" +
+	"\x12TASK_ACTION_CANCEL\x10\x01\x12\x15\n" +
+	"\x11TASK_ACTION_RETRY\x10\x02\x12\x17\n" +
+	"\x13TASK_ACTION_REDRIVE\x10\x03\x12\x17\n" +
+	"\x13TASK_ACTION_DISCARD\x10\x042\xda\x06\n" +
 	"\fQueueService\x12=\n" +
 	"\x04Work\x12\x18.taffrail.v1.WorkRequest\x1a\x19.taffrail.v1.WorkResponse0\x01\x12A\n" +
 	"\x06Settle\x12\x1a.taffrail.v1.SettleRequest\x1a\x1b.taffrail.v1.SettleResponse\x12G\n" +
@@ -1858,7 +2748,10 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\aRedrive\x12\x1b.taffrail.v1.RedriveRequest\x1a\x1c.taffrail.v1.RedriveResponse\x12M\n" +
 	"\n" +
 	"ResetQueue\x12\x1e.taffrail.v1.ResetQueueRequest\x1a\x1f.taffrail.v1.ResetQueueResponse\x12P\n" +
-	"\vDeleteQueue\x12\x1f.taffrail.v1.DeleteQueueRequest\x1a .taffrail.v1.DeleteQueueResponseB_\n" +
+	"\vDeleteQueue\x12\x1f.taffrail.v1.DeleteQueueRequest\x1a .taffrail.v1.DeleteQueueResponse\x12J\n" +
+	"\tListTasks\x12\x1d.taffrail.v1.ListTasksRequest\x1a\x1e.taffrail.v1.ListTasksResponse\x12P\n" +
+	"\vChangeTasks\x12\x1f.taffrail.v1.ChangeTasksRequest\x1a .taffrail.v1.ChangeTasksResponse\x12S\n" +
+	"\fControlQueue\x12 .taffrail.v1.ControlQueueRequest\x1a!.taffrail.v1.ControlQueueResponseB_\n" +
 	"\x12io.taffrail.api.v1B\x11QueueServiceProtoP\x01Z&taffrail.io/api/taffrail/v1;taffrailv1\xaa\x02\vTaffrail.V1b\x06proto3"
 
 var (
@@ -1873,75 +2766,105 @@ func file_taffrail_v1_queue_service_proto_rawDescGZIP() []byte {
 	return file_taffrail_v1_queue_service_proto_rawDescData
 }
 
-var file_taffrail_v1_queue_service_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_taffrail_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_taffrail_v1_queue_service_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
+var file_taffrail_v1_queue_service_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
 var file_taffrail_v1_queue_service_proto_goTypes = []any{
 	(PutMode)(0),                  // 0: taffrail.v1.PutMode
-	(*QueueSettings)(nil),         // 1: taffrail.v1.QueueSettings
-	(*WorkRequest)(nil),           // 2: taffrail.v1.WorkRequest
-	(*WorkResponse)(nil),          // 3: taffrail.v1.WorkResponse
-	(*Task)(nil),                  // 4: taffrail.v1.Task
-	(*SettleRequest)(nil),         // 5: taffrail.v1.SettleRequest
-	(*TaskRetry)(nil),             // 6: taffrail.v1.TaskRetry
-	(*TaskRejection)(nil),         // 7: taffrail.v1.TaskRejection
-	(*SettleResponse)(nil),        // 8: taffrail.v1.SettleResponse
-	(*RefusedOutcome)(nil),        // 9: taffrail.v1.RefusedOutcome
-	(*PutQueueRequest)(nil),       // 10: taffrail.v1.PutQueueRequest
-	(*PutQueueResponse)(nil),      // 11: taffrail.v1.PutQueueResponse
-	(*ListQueuesRequest)(nil),     // 12: taffrail.v1.ListQueuesRequest
-	(*ListQueuesResponse)(nil),    // 13: taffrail.v1.ListQueuesResponse
-	(*QueueDescription)(nil),      // 14: taffrail.v1.QueueDescription
-	(*DescribeQueueRequest)(nil),  // 15: taffrail.v1.DescribeQueueRequest
-	(*DescribeQueueResponse)(nil), // 16: taffrail.v1.DescribeQueueResponse
-	(*QueuePartition)(nil),        // 17: taffrail.v1.QueuePartition
-	(*RedriveRequest)(nil),        // 18: taffrail.v1.RedriveRequest
-	(*RedriveResponse)(nil),       // 19: taffrail.v1.RedriveResponse
-	(*ResetQueueRequest)(nil),     // 20: taffrail.v1.ResetQueueRequest
-	(*ResetQueueResponse)(nil),    // 21: taffrail.v1.ResetQueueResponse
-	(*QueueReset)(nil),            // 22: taffrail.v1.QueueReset
-	(*DeleteQueueRequest)(nil),    // 23: taffrail.v1.DeleteQueueRequest
-	(*DeleteQueueResponse)(nil),   // 24: taffrail.v1.DeleteQueueResponse
-	(*ConsumedRecord)(nil),        // 25: taffrail.v1.ConsumedRecord
-	(*StartPosition)(nil),         // 26: taffrail.v1.StartPosition
+	(TaskState)(0),                // 1: taffrail.v1.TaskState
+	(TaskAction)(0),               // 2: taffrail.v1.TaskAction
+	(*QueueSettings)(nil),         // 3: taffrail.v1.QueueSettings
+	(*WorkRequest)(nil),           // 4: taffrail.v1.WorkRequest
+	(*WorkResponse)(nil),          // 5: taffrail.v1.WorkResponse
+	(*Task)(nil),                  // 6: taffrail.v1.Task
+	(*SettleRequest)(nil),         // 7: taffrail.v1.SettleRequest
+	(*TaskRetry)(nil),             // 8: taffrail.v1.TaskRetry
+	(*TaskRejection)(nil),         // 9: taffrail.v1.TaskRejection
+	(*SettleResponse)(nil),        // 10: taffrail.v1.SettleResponse
+	(*RefusedOutcome)(nil),        // 11: taffrail.v1.RefusedOutcome
+	(*PutQueueRequest)(nil),       // 12: taffrail.v1.PutQueueRequest
+	(*PutQueueResponse)(nil),      // 13: taffrail.v1.PutQueueResponse
+	(*ListQueuesRequest)(nil),     // 14: taffrail.v1.ListQueuesRequest
+	(*ListQueuesResponse)(nil),    // 15: taffrail.v1.ListQueuesResponse
+	(*QueueDescription)(nil),      // 16: taffrail.v1.QueueDescription
+	(*DescribeQueueRequest)(nil),  // 17: taffrail.v1.DescribeQueueRequest
+	(*DescribeQueueResponse)(nil), // 18: taffrail.v1.DescribeQueueResponse
+	(*QueueWorker)(nil),           // 19: taffrail.v1.QueueWorker
+	(*QueuePartition)(nil),        // 20: taffrail.v1.QueuePartition
+	(*RedriveRequest)(nil),        // 21: taffrail.v1.RedriveRequest
+	(*RedriveResponse)(nil),       // 22: taffrail.v1.RedriveResponse
+	(*ResetQueueRequest)(nil),     // 23: taffrail.v1.ResetQueueRequest
+	(*ResetQueueResponse)(nil),    // 24: taffrail.v1.ResetQueueResponse
+	(*QueueReset)(nil),            // 25: taffrail.v1.QueueReset
+	(*DeleteQueueRequest)(nil),    // 26: taffrail.v1.DeleteQueueRequest
+	(*DeleteQueueResponse)(nil),   // 27: taffrail.v1.DeleteQueueResponse
+	(*TaskName)(nil),              // 28: taffrail.v1.TaskName
+	(*TaskDescription)(nil),       // 29: taffrail.v1.TaskDescription
+	(*ListTasksRequest)(nil),      // 30: taffrail.v1.ListTasksRequest
+	(*ListTasksResponse)(nil),     // 31: taffrail.v1.ListTasksResponse
+	(*ChangeTasksRequest)(nil),    // 32: taffrail.v1.ChangeTasksRequest
+	(*ChangeTasksResponse)(nil),   // 33: taffrail.v1.ChangeTasksResponse
+	(*TaskChange)(nil),            // 34: taffrail.v1.TaskChange
+	(*ControlQueueRequest)(nil),   // 35: taffrail.v1.ControlQueueRequest
+	(*ControlQueueResponse)(nil),  // 36: taffrail.v1.ControlQueueResponse
+	(*ConsumedRecord)(nil),        // 37: taffrail.v1.ConsumedRecord
+	(*StartPosition)(nil),         // 38: taffrail.v1.StartPosition
 }
 var file_taffrail_v1_queue_service_proto_depIdxs = []int32{
-	4,  // 0: taffrail.v1.WorkResponse.tasks:type_name -> taffrail.v1.Task
-	25, // 1: taffrail.v1.Task.record:type_name -> taffrail.v1.ConsumedRecord
-	6,  // 2: taffrail.v1.SettleRequest.retry:type_name -> taffrail.v1.TaskRetry
-	7,  // 3: taffrail.v1.SettleRequest.reject:type_name -> taffrail.v1.TaskRejection
-	9,  // 4: taffrail.v1.SettleResponse.refused:type_name -> taffrail.v1.RefusedOutcome
-	1,  // 5: taffrail.v1.PutQueueRequest.settings:type_name -> taffrail.v1.QueueSettings
-	26, // 6: taffrail.v1.PutQueueRequest.start:type_name -> taffrail.v1.StartPosition
+	6,  // 0: taffrail.v1.WorkResponse.tasks:type_name -> taffrail.v1.Task
+	37, // 1: taffrail.v1.Task.record:type_name -> taffrail.v1.ConsumedRecord
+	8,  // 2: taffrail.v1.SettleRequest.retry:type_name -> taffrail.v1.TaskRetry
+	9,  // 3: taffrail.v1.SettleRequest.reject:type_name -> taffrail.v1.TaskRejection
+	11, // 4: taffrail.v1.SettleResponse.refused:type_name -> taffrail.v1.RefusedOutcome
+	3,  // 5: taffrail.v1.PutQueueRequest.settings:type_name -> taffrail.v1.QueueSettings
+	38, // 6: taffrail.v1.PutQueueRequest.start:type_name -> taffrail.v1.StartPosition
 	0,  // 7: taffrail.v1.PutQueueRequest.mode:type_name -> taffrail.v1.PutMode
-	1,  // 8: taffrail.v1.PutQueueResponse.settings:type_name -> taffrail.v1.QueueSettings
-	1,  // 9: taffrail.v1.PutQueueResponse.previous:type_name -> taffrail.v1.QueueSettings
-	14, // 10: taffrail.v1.ListQueuesResponse.queues:type_name -> taffrail.v1.QueueDescription
-	1,  // 11: taffrail.v1.QueueDescription.settings:type_name -> taffrail.v1.QueueSettings
-	14, // 12: taffrail.v1.DescribeQueueResponse.queue:type_name -> taffrail.v1.QueueDescription
-	17, // 13: taffrail.v1.DescribeQueueResponse.partitions:type_name -> taffrail.v1.QueuePartition
-	26, // 14: taffrail.v1.ResetQueueRequest.to:type_name -> taffrail.v1.StartPosition
-	22, // 15: taffrail.v1.ResetQueueResponse.partitions:type_name -> taffrail.v1.QueueReset
-	2,  // 16: taffrail.v1.QueueService.Work:input_type -> taffrail.v1.WorkRequest
-	5,  // 17: taffrail.v1.QueueService.Settle:input_type -> taffrail.v1.SettleRequest
-	10, // 18: taffrail.v1.QueueService.PutQueue:input_type -> taffrail.v1.PutQueueRequest
-	12, // 19: taffrail.v1.QueueService.ListQueues:input_type -> taffrail.v1.ListQueuesRequest
-	15, // 20: taffrail.v1.QueueService.DescribeQueue:input_type -> taffrail.v1.DescribeQueueRequest
-	18, // 21: taffrail.v1.QueueService.Redrive:input_type -> taffrail.v1.RedriveRequest
-	20, // 22: taffrail.v1.QueueService.ResetQueue:input_type -> taffrail.v1.ResetQueueRequest
-	23, // 23: taffrail.v1.QueueService.DeleteQueue:input_type -> taffrail.v1.DeleteQueueRequest
-	3,  // 24: taffrail.v1.QueueService.Work:output_type -> taffrail.v1.WorkResponse
-	8,  // 25: taffrail.v1.QueueService.Settle:output_type -> taffrail.v1.SettleResponse
-	11, // 26: taffrail.v1.QueueService.PutQueue:output_type -> taffrail.v1.PutQueueResponse
-	13, // 27: taffrail.v1.QueueService.ListQueues:output_type -> taffrail.v1.ListQueuesResponse
-	16, // 28: taffrail.v1.QueueService.DescribeQueue:output_type -> taffrail.v1.DescribeQueueResponse
-	19, // 29: taffrail.v1.QueueService.Redrive:output_type -> taffrail.v1.RedriveResponse
-	21, // 30: taffrail.v1.QueueService.ResetQueue:output_type -> taffrail.v1.ResetQueueResponse
-	24, // 31: taffrail.v1.QueueService.DeleteQueue:output_type -> taffrail.v1.DeleteQueueResponse
-	24, // [24:32] is the sub-list for method output_type
-	16, // [16:24] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	3,  // 8: taffrail.v1.PutQueueResponse.settings:type_name -> taffrail.v1.QueueSettings
+	3,  // 9: taffrail.v1.PutQueueResponse.previous:type_name -> taffrail.v1.QueueSettings
+	16, // 10: taffrail.v1.ListQueuesResponse.queues:type_name -> taffrail.v1.QueueDescription
+	3,  // 11: taffrail.v1.QueueDescription.settings:type_name -> taffrail.v1.QueueSettings
+	16, // 12: taffrail.v1.DescribeQueueResponse.queue:type_name -> taffrail.v1.QueueDescription
+	20, // 13: taffrail.v1.DescribeQueueResponse.partitions:type_name -> taffrail.v1.QueuePartition
+	19, // 14: taffrail.v1.DescribeQueueResponse.workers:type_name -> taffrail.v1.QueueWorker
+	38, // 15: taffrail.v1.ResetQueueRequest.to:type_name -> taffrail.v1.StartPosition
+	25, // 16: taffrail.v1.ResetQueueResponse.partitions:type_name -> taffrail.v1.QueueReset
+	28, // 17: taffrail.v1.TaskDescription.name:type_name -> taffrail.v1.TaskName
+	1,  // 18: taffrail.v1.TaskDescription.state:type_name -> taffrail.v1.TaskState
+	28, // 19: taffrail.v1.TaskDescription.letter:type_name -> taffrail.v1.TaskName
+	1,  // 20: taffrail.v1.ListTasksRequest.states:type_name -> taffrail.v1.TaskState
+	28, // 21: taffrail.v1.ListTasksRequest.tasks:type_name -> taffrail.v1.TaskName
+	29, // 22: taffrail.v1.ListTasksResponse.tasks:type_name -> taffrail.v1.TaskDescription
+	2,  // 23: taffrail.v1.ChangeTasksRequest.action:type_name -> taffrail.v1.TaskAction
+	28, // 24: taffrail.v1.ChangeTasksRequest.tasks:type_name -> taffrail.v1.TaskName
+	34, // 25: taffrail.v1.ChangeTasksResponse.results:type_name -> taffrail.v1.TaskChange
+	28, // 26: taffrail.v1.TaskChange.name:type_name -> taffrail.v1.TaskName
+	1,  // 27: taffrail.v1.TaskChange.previous_state:type_name -> taffrail.v1.TaskState
+	4,  // 28: taffrail.v1.QueueService.Work:input_type -> taffrail.v1.WorkRequest
+	7,  // 29: taffrail.v1.QueueService.Settle:input_type -> taffrail.v1.SettleRequest
+	12, // 30: taffrail.v1.QueueService.PutQueue:input_type -> taffrail.v1.PutQueueRequest
+	14, // 31: taffrail.v1.QueueService.ListQueues:input_type -> taffrail.v1.ListQueuesRequest
+	17, // 32: taffrail.v1.QueueService.DescribeQueue:input_type -> taffrail.v1.DescribeQueueRequest
+	21, // 33: taffrail.v1.QueueService.Redrive:input_type -> taffrail.v1.RedriveRequest
+	23, // 34: taffrail.v1.QueueService.ResetQueue:input_type -> taffrail.v1.ResetQueueRequest
+	26, // 35: taffrail.v1.QueueService.DeleteQueue:input_type -> taffrail.v1.DeleteQueueRequest
+	30, // 36: taffrail.v1.QueueService.ListTasks:input_type -> taffrail.v1.ListTasksRequest
+	32, // 37: taffrail.v1.QueueService.ChangeTasks:input_type -> taffrail.v1.ChangeTasksRequest
+	35, // 38: taffrail.v1.QueueService.ControlQueue:input_type -> taffrail.v1.ControlQueueRequest
+	5,  // 39: taffrail.v1.QueueService.Work:output_type -> taffrail.v1.WorkResponse
+	10, // 40: taffrail.v1.QueueService.Settle:output_type -> taffrail.v1.SettleResponse
+	13, // 41: taffrail.v1.QueueService.PutQueue:output_type -> taffrail.v1.PutQueueResponse
+	15, // 42: taffrail.v1.QueueService.ListQueues:output_type -> taffrail.v1.ListQueuesResponse
+	18, // 43: taffrail.v1.QueueService.DescribeQueue:output_type -> taffrail.v1.DescribeQueueResponse
+	22, // 44: taffrail.v1.QueueService.Redrive:output_type -> taffrail.v1.RedriveResponse
+	24, // 45: taffrail.v1.QueueService.ResetQueue:output_type -> taffrail.v1.ResetQueueResponse
+	27, // 46: taffrail.v1.QueueService.DeleteQueue:output_type -> taffrail.v1.DeleteQueueResponse
+	31, // 47: taffrail.v1.QueueService.ListTasks:output_type -> taffrail.v1.ListTasksResponse
+	33, // 48: taffrail.v1.QueueService.ChangeTasks:output_type -> taffrail.v1.ChangeTasksResponse
+	36, // 49: taffrail.v1.QueueService.ControlQueue:output_type -> taffrail.v1.ControlQueueResponse
+	39, // [39:50] is the sub-list for method output_type
+	28, // [28:39] is the sub-list for method input_type
+	28, // [28:28] is the sub-list for extension type_name
+	28, // [28:28] is the sub-list for extension extendee
+	0,  // [0:28] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_queue_service_proto_init() }
@@ -1953,15 +2876,17 @@ func file_taffrail_v1_queue_service_proto_init() {
 	file_taffrail_v1_queue_service_proto_msgTypes[5].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[10].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[13].OneofWrappers = []any{}
-	file_taffrail_v1_queue_service_proto_msgTypes[16].OneofWrappers = []any{}
-	file_taffrail_v1_queue_service_proto_msgTypes[21].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[17].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_taffrail_v1_queue_service_proto_rawDesc), len(file_taffrail_v1_queue_service_proto_rawDesc)),
-			NumEnums:      1,
-			NumMessages:   24,
+			NumEnums:      3,
+			NumMessages:   34,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -27,6 +27,9 @@ const (
 	QueueService_Redrive_FullMethodName       = "/taffrail.v1.QueueService/Redrive"
 	QueueService_ResetQueue_FullMethodName    = "/taffrail.v1.QueueService/ResetQueue"
 	QueueService_DeleteQueue_FullMethodName   = "/taffrail.v1.QueueService/DeleteQueue"
+	QueueService_ListTasks_FullMethodName     = "/taffrail.v1.QueueService/ListTasks"
+	QueueService_ChangeTasks_FullMethodName   = "/taffrail.v1.QueueService/ChangeTasks"
+	QueueService_ControlQueue_FullMethodName  = "/taffrail.v1.QueueService/ControlQueue"
 )
 
 // QueueServiceClient is the client API for QueueService service.
@@ -41,6 +44,9 @@ type QueueServiceClient interface {
 	Redrive(ctx context.Context, in *RedriveRequest, opts ...grpc.CallOption) (*RedriveResponse, error)
 	ResetQueue(ctx context.Context, in *ResetQueueRequest, opts ...grpc.CallOption) (*ResetQueueResponse, error)
 	DeleteQueue(ctx context.Context, in *DeleteQueueRequest, opts ...grpc.CallOption) (*DeleteQueueResponse, error)
+	ListTasks(ctx context.Context, in *ListTasksRequest, opts ...grpc.CallOption) (*ListTasksResponse, error)
+	ChangeTasks(ctx context.Context, in *ChangeTasksRequest, opts ...grpc.CallOption) (*ChangeTasksResponse, error)
+	ControlQueue(ctx context.Context, in *ControlQueueRequest, opts ...grpc.CallOption) (*ControlQueueResponse, error)
 }
 
 type queueServiceClient struct {
@@ -140,6 +146,36 @@ func (c *queueServiceClient) DeleteQueue(ctx context.Context, in *DeleteQueueReq
 	return out, nil
 }
 
+func (c *queueServiceClient) ListTasks(ctx context.Context, in *ListTasksRequest, opts ...grpc.CallOption) (*ListTasksResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListTasksResponse)
+	err := c.cc.Invoke(ctx, QueueService_ListTasks_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *queueServiceClient) ChangeTasks(ctx context.Context, in *ChangeTasksRequest, opts ...grpc.CallOption) (*ChangeTasksResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ChangeTasksResponse)
+	err := c.cc.Invoke(ctx, QueueService_ChangeTasks_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *queueServiceClient) ControlQueue(ctx context.Context, in *ControlQueueRequest, opts ...grpc.CallOption) (*ControlQueueResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ControlQueueResponse)
+	err := c.cc.Invoke(ctx, QueueService_ControlQueue_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // QueueServiceServer is the server API for QueueService service.
 // All implementations must embed UnimplementedQueueServiceServer
 // for forward compatibility.
@@ -152,6 +188,9 @@ type QueueServiceServer interface {
 	Redrive(context.Context, *RedriveRequest) (*RedriveResponse, error)
 	ResetQueue(context.Context, *ResetQueueRequest) (*ResetQueueResponse, error)
 	DeleteQueue(context.Context, *DeleteQueueRequest) (*DeleteQueueResponse, error)
+	ListTasks(context.Context, *ListTasksRequest) (*ListTasksResponse, error)
+	ChangeTasks(context.Context, *ChangeTasksRequest) (*ChangeTasksResponse, error)
+	ControlQueue(context.Context, *ControlQueueRequest) (*ControlQueueResponse, error)
 	mustEmbedUnimplementedQueueServiceServer()
 }
 
@@ -185,6 +224,15 @@ func (UnimplementedQueueServiceServer) ResetQueue(context.Context, *ResetQueueRe
 }
 func (UnimplementedQueueServiceServer) DeleteQueue(context.Context, *DeleteQueueRequest) (*DeleteQueueResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteQueue not implemented")
+}
+func (UnimplementedQueueServiceServer) ListTasks(context.Context, *ListTasksRequest) (*ListTasksResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListTasks not implemented")
+}
+func (UnimplementedQueueServiceServer) ChangeTasks(context.Context, *ChangeTasksRequest) (*ChangeTasksResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ChangeTasks not implemented")
+}
+func (UnimplementedQueueServiceServer) ControlQueue(context.Context, *ControlQueueRequest) (*ControlQueueResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ControlQueue not implemented")
 }
 func (UnimplementedQueueServiceServer) mustEmbedUnimplementedQueueServiceServer() {}
 func (UnimplementedQueueServiceServer) testEmbeddedByValue()                      {}
@@ -344,6 +392,60 @@ func _QueueService_DeleteQueue_Handler(srv interface{}, ctx context.Context, dec
 	return interceptor(ctx, in, info, handler)
 }
 
+func _QueueService_ListTasks_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTasksRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QueueServiceServer).ListTasks(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: QueueService_ListTasks_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QueueServiceServer).ListTasks(ctx, req.(*ListTasksRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _QueueService_ChangeTasks_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ChangeTasksRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QueueServiceServer).ChangeTasks(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: QueueService_ChangeTasks_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QueueServiceServer).ChangeTasks(ctx, req.(*ChangeTasksRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _QueueService_ControlQueue_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ControlQueueRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(QueueServiceServer).ControlQueue(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: QueueService_ControlQueue_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(QueueServiceServer).ControlQueue(ctx, req.(*ControlQueueRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // QueueService_ServiceDesc is the grpc.ServiceDesc for QueueService service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -378,6 +480,18 @@ var QueueService_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "DeleteQueue",
 			Handler:    _QueueService_DeleteQueue_Handler,
+		},
+		{
+			MethodName: "ListTasks",
+			Handler:    _QueueService_ListTasks_Handler,
+		},
+		{
+			MethodName: "ChangeTasks",
+			Handler:    _QueueService_ChangeTasks_Handler,
+		},
+		{
+			MethodName: "ControlQueue",
+			Handler:    _QueueService_ControlQueue_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

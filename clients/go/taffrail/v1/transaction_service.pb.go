@@ -82,6 +82,7 @@ type OpenWriterRequest struct {
 	TimeoutMs     int32                  `protobuf:"varint,5,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	InstanceId    int64                  `protobuf:"varint,6,opt,name=instance_id,json=instanceId,proto3" json:"instance_id,omitempty"`
 	Staged        bool                   `protobuf:"varint,7,opt,name=staged,proto3" json:"staged,omitempty"`
+	Holder        *int64                 `protobuf:"varint,8,opt,name=holder,proto3,oneof" json:"holder,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -163,6 +164,13 @@ func (x *OpenWriterRequest) GetStaged() bool {
 		return x.Staged
 	}
 	return false
+}
+
+func (x *OpenWriterRequest) GetHolder() int64 {
+	if x != nil && x.Holder != nil {
+		return *x.Holder
+	}
+	return 0
 }
 
 type OpenWriterResponse struct {
@@ -805,6 +813,7 @@ type DescribeWritersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Writers       []*WriterDescription   `protobuf:"bytes,1,rep,name=writers,proto3" json:"writers,omitempty"`
 	Truncated     bool                   `protobuf:"varint,2,opt,name=truncated,proto3" json:"truncated,omitempty"`
+	OpenTruncated bool                   `protobuf:"varint,3,opt,name=open_truncated,json=openTruncated,proto3" json:"open_truncated,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -849,6 +858,13 @@ func (x *DescribeWritersResponse) GetWriters() []*WriterDescription {
 func (x *DescribeWritersResponse) GetTruncated() bool {
 	if x != nil {
 		return x.Truncated
+	}
+	return false
+}
+
+func (x *DescribeWritersResponse) GetOpenTruncated() bool {
+	if x != nil {
+		return x.OpenTruncated
 	}
 	return false
 }
@@ -1557,7 +1573,7 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\x06Writer\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x1f\n" +
 	"\vproducer_id\x18\x02 \x01(\x03R\n" +
-	"producerId\"\xd3\x01\n" +
+	"producerId\"\xfb\x01\n" +
 	"\x11OpenWriterRequest\x12\x19\n" +
 	"\bgroup_id\x18\x01 \x01(\tR\agroupId\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1a\n" +
@@ -1567,7 +1583,9 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"timeout_ms\x18\x05 \x01(\x05R\ttimeoutMs\x12\x1f\n" +
 	"\vinstance_id\x18\x06 \x01(\x03R\n" +
 	"instanceId\x12\x16\n" +
-	"\x06staged\x18\a \x01(\bR\x06staged\"}\n" +
+	"\x06staged\x18\a \x01(\bR\x06staged\x12\x1b\n" +
+	"\x06holder\x18\b \x01(\x03H\x00R\x06holder\x88\x01\x01B\t\n" +
+	"\a_holder\"}\n" +
 	"\x12OpenWriterResponse\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x16\n" +
 	"\x06staged\x18\x02 \x01(\bR\x06staged\x12\"\n" +
@@ -1610,10 +1628,11 @@ const file_taffrail_v1_transaction_service_proto_rawDesc = "" +
 	"\frecord_count\x18\x06 \x01(\x03R\vrecordCount\x12\x15\n" +
 	"\x06age_ms\x18\a \x01(\x03R\x05ageMs\"3\n" +
 	"\x16DescribeWritersRequest\x12\x19\n" +
-	"\bgroup_id\x18\x01 \x01(\tR\agroupId\"q\n" +
+	"\bgroup_id\x18\x01 \x01(\tR\agroupId\"\x98\x01\n" +
 	"\x17DescribeWritersResponse\x128\n" +
 	"\awriters\x18\x01 \x03(\v2\x1e.taffrail.v1.WriterDescriptionR\awriters\x12\x1c\n" +
-	"\ttruncated\x18\x02 \x01(\bR\ttruncated\"\xd7\x02\n" +
+	"\ttruncated\x18\x02 \x01(\bR\ttruncated\x12%\n" +
+	"\x0eopen_truncated\x18\x03 \x01(\bR\ropenTruncated\"\xd7\x02\n" +
 	"\x11WriterDescription\x12+\n" +
 	"\x06writer\x18\x01 \x01(\v2\x13.taffrail.v1.WriterR\x06writer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x1b\n" +
@@ -1779,6 +1798,7 @@ func file_taffrail_v1_transaction_service_proto_init() {
 	}
 	file_taffrail_v1_group_service_proto_init()
 	file_taffrail_v1_log_service_proto_init()
+	file_taffrail_v1_transaction_service_proto_msgTypes[1].OneofWrappers = []any{}
 	file_taffrail_v1_transaction_service_proto_msgTypes[4].OneofWrappers = []any{}
 	file_taffrail_v1_transaction_service_proto_msgTypes[17].OneofWrappers = []any{}
 	file_taffrail_v1_transaction_service_proto_msgTypes[24].OneofWrappers = []any{}

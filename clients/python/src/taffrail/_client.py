@@ -2,7 +2,7 @@
 """Client for programs with threads."""
 
 import contextlib
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 from types import EllipsisType
 from typing import Self, Unpack
@@ -14,9 +14,10 @@ from taffrail._consumer import Consumer, Reader
 from taffrail._creation import Config
 from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
+from taffrail._jobs import Job, State
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
-from taffrail._records import Data, Headers, NewRecord, Stored, with_due_time
+from taffrail._records import Data, Headers, NewRecord, Stored, due_time, with_due_time
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
 from taffrail._tasks import QueueOptions, Task
@@ -25,7 +26,7 @@ from taffrail._waiting import run
 from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
-from taffrail.v1.queue_service_pb2 import QueueDescription
+from taffrail.v1.queue_service_pb2 import QueueDescription, TaskChange, TaskDescription
 
 
 def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "Client":
@@ -118,6 +119,7 @@ class Client:
         partition: int | None = None,
         timestamp_ms: int | None = None,
         deliver_at: datetime | None = None,
+        deliver_after: Duration | None = None,
         on_delivery: OnDelivery | None = None,
     ) -> Delivery:
         """Buffers a record, which is stored once and in order. Blocks while the buffer is full.
@@ -126,23 +128,29 @@ class Client:
             value: Bytes, text that is stored as UTF-8, or None for a tombstone.
             json: Object that is stored as JSON, instead of `value`.
             deliver_at: Time before which no work queue delivers the record, with a time zone.
+            deliver_after: The same as a delay: seconds, a timedelta, or text such as "2h".
             on_delivery: Gets the record's place and None, or None and its failure. One thread of
                 the client calls these functions, in the order of each partition. One that raises
                 has not reported the failure.
 
         Raises:
-            TaffrailError: The topic does not exist, or the record is too large for it. If no
-                broker answers, the record is buffered, and such a failure is its result.
+            TaffrailError: The topic does not exist, the record is too large for it, or its
+                retention ends before the due time. If no broker answers, the record is buffered,
+                and such a failure is its result.
         """
         if json is not ... or value is ...:
             value = _json.value_of(value, json)
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
-        if deliver_at is not None:
-            headers = with_due_time(headers, deliver_at)
+        due_ms = 0
+        if deliver_at is not None or deliver_after is not None:
+            due_ms = due_time(deliver_at, deliver_after)
+            headers = with_due_time(headers, due_ms)
         delivery = Delivery()
         producer = delivery._producer = self._producer
-        entry = producer.offer(topic, value, key, headers, partition, timestamp_ms, on_delivery)
+        entry = producer.offer(
+            topic, value, key, headers, partition, timestamp_ms, on_delivery, None, due_ms
+        )
         delivery._entry = entry
         if entry.extra is not None and entry.extra.gate:
             run(producer.enter(entry))
@@ -298,6 +306,41 @@ class Client:
 
     def describe_queue(self, queue: str) -> QueueDescription:
         return run(self._session.describe_queue(queue))
+
+    def describe_task(self, queue: str, job: Job) -> TaskDescription:
+        """Describes a job in any state. `job` is the result of `send`, or text such as "t/0/42"."""
+        return run(self._session.jobs.describe(queue, job))
+
+    def list_tasks(self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100) -> list[TaskDescription]:
+        """Returns the first unfinished jobs that have one of the states, or any state."""
+        return run(self._session.jobs.select(queue, states, limit))
+
+    def cancel_task(self, queue: str, job: Job) -> TaskChange:
+        """Ends an unfinished job. Check `changed` of the result. A holder may still finish it."""
+        return run(self._session.jobs.change(queue, "CANCEL", job))
+
+    def retry_task(self, queue: str, job: Job) -> TaskChange:
+        """Runs a job now that waits for its due time or for a retry."""
+        return run(self._session.jobs.change(queue, "RETRY", job))
+
+    def redrive_task(self, queue: str, job: Job) -> TaskChange:
+        """Runs a job's dead letter now, with new attempts."""
+        return run(self._session.jobs.change(queue, "REDRIVE", job))
+
+    def discard_task(self, queue: str, job: Job) -> TaskChange:
+        """Ends a job's dead letter, so that no redrive runs it."""
+        return run(self._session.jobs.change(queue, "DISCARD", job))
+
+    def pause_queue(self, queue: str) -> None:
+        """Lets a queue deliver no tasks until it is resumed. Running ones continue."""
+        run(self._session.jobs.pause(queue, True))
+
+    def resume_queue(self, queue: str) -> None:
+        run(self._session.jobs.pause(queue, False))
+
+    def limit_queue(self, queue: str, per_second: float | None) -> None:
+        """Limits the tasks that a queue delivers to all its workers. None removes the limit."""
+        run(self._session.jobs.limit(queue, per_second))
 
     def open_channel(self) -> grpc.Channel:
         """Opens a channel with the present credentials, for the stubs in `taffrail.v1`."""

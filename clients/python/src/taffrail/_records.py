@@ -4,13 +4,14 @@
 import json
 import time
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from datetime import datetime
+from datetime import UTC, datetime, timedelta
 from types import EllipsisType
 from typing import Any, NamedTuple, Self, TypeAlias
 
 import cramjam
 
-from taffrail import _doubts, _json
+from taffrail import _checks, _doubts, _json
+from taffrail._durations import Duration
 from taffrail.v1 import records_pb2 as wire
 
 Data: TypeAlias = bytes | str
@@ -21,6 +22,7 @@ Prepared: TypeAlias = tuple[bytes | None, bytes | None, list[wire.Header] | None
 RECORD_OVERHEAD_BYTES = 26  # tags, lengths and the timestamp
 USUAL_TIMES_MS = range(10**11, 10**14)  # 1973 to 5138. The present is outside in any other unit
 _DELIVER_AT = "taffrail-deliver-at"
+_LONGEST_DELAY_SECONDS = 10**9  # 31 years. A time since 1970 is above it
 
 
 class Record(NamedTuple):
@@ -146,8 +148,14 @@ def _check_due_time(name: str, text: bytes) -> None:
         _doubts.warn("headers", message, name, text[:40])
 
 
-def with_due_time(headers: Headers | None, due: datetime) -> Headers:
-    """Returns headers that delay a task. The time replaces that of a record which is sent again."""
+def due_time(due: datetime | None, delay: Duration | None) -> int:
+    """Returns the time of `deliver_at` or `deliver_after`, in milliseconds since 1970."""
+    if delay is not None:
+        if due is not None:
+            raise TypeError("pass deliver_at or deliver_after, not both")
+        if (seconds := _checks.seconds("deliver_after", delay)) > _LONGEST_DELAY_SECONDS:
+            raise ValueError(f"deliver_after is {delay!r}: a number counts as seconds from now")
+        due = datetime.now(UTC) + timedelta(seconds=seconds)
     if not isinstance(due, datetime) or due.utcoffset() is None:
         raise TypeError(
             f"deliver_at must be a datetime with a time zone, but is {due!r}. "
@@ -155,6 +163,11 @@ def with_due_time(headers: Headers | None, due: datetime) -> Headers:
         )
     if (due_ms := round(due.timestamp() * 1000)) not in USUAL_TIMES_MS:
         raise ValueError(f"deliver_at is {due}: check the unit from which it was computed")
+    return due_ms
+
+
+def with_due_time(headers: Headers | None, due_ms: int) -> Headers:
+    """Returns headers that delay a task. The time replaces that of a record which is sent again."""
     others = [pair for pair in _pairs(headers or ()) if pair[0] != _DELIVER_AT]
     return [*others, (_DELIVER_AT, str(due_ms))]
 

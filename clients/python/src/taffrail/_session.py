@@ -12,6 +12,7 @@ from taffrail import _checks, _creation, _credentials, _doubts, _errors, _host, 
 from taffrail._connection import Connection
 from taffrail._durations import Duration
 from taffrail._errors import TaffrailError
+from taffrail._jobs import Jobs
 from taffrail._members import Controls, Members
 from taffrail._outage import LOG
 from taffrail._outputs import Outputs
@@ -153,7 +154,7 @@ class Session:
         self.connection.require_open()
         method = type(request).__name__.removesuffix("Request")
         stub: object = GroupServiceStub if "Group" in method else AdminServiceStub
-        stub = QueueServiceStub if "Queue" in method else stub
+        stub = QueueServiceStub if "Queue" in method or "Tasks" in method else stub
         return result_of(in_thread(lambda: self.connection.call(stub, method, request, changes)))
 
     def _pages(self, request: Any) -> Steps[Any]:  # noqa: ANN401
@@ -242,6 +243,10 @@ class Session:
             except TaffrailError as refusal:
                 raise (error if refusal.code == "NOT_FOUND" else refusal) from None
             LOG.warning("queue %s stays as it is: %s", queue, error.message)
+
+    @property
+    def jobs(self) -> Jobs:
+        return Jobs(self._call)
 
     def describe_queue(self, queue: str) -> Steps[queues.QueueDescription]:
         response = yield from self._call(queues.DescribeQueueRequest(queue=queue))

@@ -2,6 +2,7 @@
 """State that outbox and routes share: a partition's writer has slots on links to brokers."""
 
 from collections import deque
+import math
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
@@ -22,6 +23,7 @@ class Topic:
     max_bytes: int  # of the records in a batch
     described: float
     gone: bool = False
+    retention_ms: float = math.inf
     sticky: int = 0  # the partition for records without a key
     filling: Batch | None = None  # their batch
     writers: dict[int, "Writer"] = field(default_factory=dict)

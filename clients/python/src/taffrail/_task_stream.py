@@ -2,6 +2,8 @@
 """Calls of one worker: its stream of tasks, and the reports of their outcomes."""
 
 import collections
+import os
+import socket
 import threading
 import time
 from collections.abc import Callable
@@ -32,7 +34,10 @@ class TaskStream:
     def __init__(self, connection: Connection, queue: str, max_tasks: int) -> None:
         self._connection = connection
         self._request = wire.WorkRequest(
-            queue=queue, max_tasks=max_tasks, max_message_bytes=MAX_MESSAGE_BYTES
+            queue=queue,
+            max_tasks=max_tasks,
+            max_message_bytes=MAX_MESSAGE_BYTES,
+            name=f"{socket.gethostname()[:60]}:{os.getpid()}",
         )
         self._outage = Outage(f"the worker of queue {queue}")
         self._call: Any = None

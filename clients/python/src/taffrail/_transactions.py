@@ -12,9 +12,10 @@ from typing import Any
 from taffrail import _checks, _errors, _json, _tracing
 from taffrail._connection import Connection, Line, Metadata
 from taffrail._entries import OnDelivery
+from taffrail._durations import Duration
 from taffrail._errors import TaffrailError
 from taffrail._latest import POLL_SECONDS
-from taffrail._records import Data, Headers, prepare, with_due_time
+from taffrail._records import Data, Headers, due_time, prepare, with_due_time
 from taffrail._subscription import Subscription
 from taffrail._waiting import Process, Steps, in_thread, result_of
 from taffrail.v1 import transaction_service_pb2 as api
@@ -46,12 +47,13 @@ class Transaction:
         partition: int | None = None,
         timestamp_ms: int | None = None,
         deliver_at: datetime | None = None,
+        deliver_after: Duration | None = None,
     ) -> None:
         """Adds a record. It never waits, so it is no coroutine with asyncio either."""
         if self._request is None:
             raise RuntimeError("the transaction has ended: send inside its `with` block")
-        if deliver_at is not None:
-            headers = with_due_time(headers, deliver_at)
+        if deliver_at is not None or deliver_after is not None:
+            headers = with_due_time(headers, due_time(deliver_at, deliver_after))
         record = prepare(_json.value_of(value, json), key, headers, timestamp_ms)
         entries = self._request.records
         if self._last != (topic, partition):

@@ -4,7 +4,7 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator, Callable, Generator, Sequence
+from collections.abc import AsyncIterator, Callable, Iterable, Generator, Sequence
 from datetime import datetime
 from types import EllipsisType
 from typing import Self, Unpack
@@ -16,9 +16,10 @@ from taffrail._aio_consumer import Consumer, Reader
 from taffrail._creation import Config
 from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
+from taffrail._jobs import Job, State
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
-from taffrail._records import Data, Headers, NewRecord, Stored, with_due_time
+from taffrail._records import Data, Headers, NewRecord, Stored, due_time, with_due_time
 from taffrail._reporter import OnLoop
 from taffrail._session import Session
 from taffrail._settings import Addresses, Options, Start, Topics
@@ -28,7 +29,7 @@ from taffrail._waiting import run_async
 from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
-from taffrail.v1.queue_service_pb2 import QueueDescription
+from taffrail.v1.queue_service_pb2 import QueueDescription, TaskChange, TaskDescription
 
 __all__ = [
     "Client",
@@ -120,6 +121,7 @@ class Client:
         partition: int | None = None,
         timestamp_ms: int | None = None,
         deliver_at: datetime | None = None,
+        deliver_after: Duration | None = None,
         on_delivery: OnDelivery | None = None,
     ) -> Delivery:
         """Only buffers a record. To wait until it is stored, also await `result` of the Delivery.
@@ -132,15 +134,17 @@ class Client:
         if on_delivery is not None:
             _checks.plain_function("on_delivery", on_delivery)
             on_delivery = OnLoop(on_delivery)
-        if deliver_at is not None:
-            headers = with_due_time(headers, deliver_at)
+        due_ms = 0
+        if deliver_at is not None or deliver_after is not None:
+            due_ms = due_time(deliver_at, deliver_after)
+            headers = with_due_time(headers, due_ms)
         delivery = Delivery()
         producer = delivery._producer = self._producer
         loop, task = _attempts.thread.latest_task  # `runner`, without the cost of a call
         own = _attempts.current_task(loop) if loop is not None else None
         runner = task if own is not None and own is task() else _attempts.runner()
         entry = producer.offer(
-            topic, value, key, headers, partition, timestamp_ms, on_delivery, runner
+            topic, value, key, headers, partition, timestamp_ms, on_delivery, runner, due_ms
         )
         delivery._entry = entry
         if entry.extra is not None and entry.extra.gate:
@@ -251,6 +255,33 @@ class Client:
 
     async def describe_queue(self, queue: str) -> QueueDescription:
         return await run_async(self._session.describe_queue(queue))
+
+    async def describe_task(self, queue: str, job: Job) -> TaskDescription:
+        return await run_async(self._session.jobs.describe(queue, job))
+
+    async def list_tasks(self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100) -> list[TaskDescription]:
+        return await run_async(self._session.jobs.select(queue, states, limit))
+
+    async def cancel_task(self, queue: str, job: Job) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "CANCEL", job))
+
+    async def retry_task(self, queue: str, job: Job) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "RETRY", job))
+
+    async def redrive_task(self, queue: str, job: Job) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "REDRIVE", job))
+
+    async def discard_task(self, queue: str, job: Job) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "DISCARD", job))
+
+    async def pause_queue(self, queue: str) -> None:
+        await run_async(self._session.jobs.pause(queue, True))
+
+    async def resume_queue(self, queue: str) -> None:
+        await run_async(self._session.jobs.pause(queue, False))
+
+    async def limit_queue(self, queue: str, per_second: float | None) -> None:
+        await run_async(self._session.jobs.limit(queue, per_second))
 
     def open_channel(self) -> grpc.Channel:
         if self._token:

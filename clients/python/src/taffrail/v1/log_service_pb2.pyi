@@ -564,16 +564,18 @@ class MetadataVersion(_message.Message):
     def __init__(self, term: _Optional[int] = ..., index: _Optional[int] = ...) -> None: ...
 
 class TopicLeaders(_message.Message):
-    __slots__ = ("topic", "topic_id", "partitioner", "partitions")
+    __slots__ = ("topic", "topic_id", "partitioner", "partitions", "retention_ms")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITIONER_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
     topic: str
     topic_id: str
     partitioner: Partitioner
     partitions: _containers.RepeatedCompositeFieldContainer[PartitionLeader]
-    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ...) -> None: ...
+    retention_ms: int
+    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ..., retention_ms: _Optional[int] = ...) -> None: ...
 
 class PartitionLeader(_message.Message):
     __slots__ = ("partition", "leader_id", "leader_epoch", "nearby_follower_id", "replica_ids", "isr")

@@ -13,9 +13,45 @@ class PutMode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     PUT_MODE_UNSPECIFIED: _ClassVar[PutMode]
     PUT_MODE_CREATE: _ClassVar[PutMode]
     PUT_MODE_ALTER: _ClassVar[PutMode]
+
+class TaskState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    TASK_STATE_UNSPECIFIED: _ClassVar[TaskState]
+    TASK_STATE_UNREAD: _ClassVar[TaskState]
+    TASK_STATE_DELAYED: _ClassVar[TaskState]
+    TASK_STATE_WAITING: _ClassVar[TaskState]
+    TASK_STATE_HELD: _ClassVar[TaskState]
+    TASK_STATE_DYING: _ClassVar[TaskState]
+    TASK_STATE_DEAD: _ClassVar[TaskState]
+    TASK_STATE_FINISHED: _ClassVar[TaskState]
+    TASK_STATE_FINISHED_OR_DEAD: _ClassVar[TaskState]
+    TASK_STATE_ABSENT: _ClassVar[TaskState]
+
+class TaskAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
+    __slots__ = ()
+    TASK_ACTION_UNSPECIFIED: _ClassVar[TaskAction]
+    TASK_ACTION_CANCEL: _ClassVar[TaskAction]
+    TASK_ACTION_RETRY: _ClassVar[TaskAction]
+    TASK_ACTION_REDRIVE: _ClassVar[TaskAction]
+    TASK_ACTION_DISCARD: _ClassVar[TaskAction]
 PUT_MODE_UNSPECIFIED: PutMode
 PUT_MODE_CREATE: PutMode
 PUT_MODE_ALTER: PutMode
+TASK_STATE_UNSPECIFIED: TaskState
+TASK_STATE_UNREAD: TaskState
+TASK_STATE_DELAYED: TaskState
+TASK_STATE_WAITING: TaskState
+TASK_STATE_HELD: TaskState
+TASK_STATE_DYING: TaskState
+TASK_STATE_DEAD: TaskState
+TASK_STATE_FINISHED: TaskState
+TASK_STATE_FINISHED_OR_DEAD: TaskState
+TASK_STATE_ABSENT: TaskState
+TASK_ACTION_UNSPECIFIED: TaskAction
+TASK_ACTION_CANCEL: TaskAction
+TASK_ACTION_RETRY: TaskAction
+TASK_ACTION_REDRIVE: TaskAction
+TASK_ACTION_DISCARD: TaskAction
 
 class QueueSettings(_message.Message):
     __slots__ = ("topic", "dead_topic", "ordered", "max_attempts", "backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms", "max_open")
@@ -40,16 +76,18 @@ class QueueSettings(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., dead_topic: _Optional[str] = ..., ordered: bool = ..., max_attempts: _Optional[int] = ..., backoff_ms: _Optional[int] = ..., max_backoff_ms: _Optional[int] = ..., timeout_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., max_open: _Optional[int] = ...) -> None: ...
 
 class WorkRequest(_message.Message):
-    __slots__ = ("queue", "max_tasks", "max_message_bytes", "resume")
+    __slots__ = ("queue", "max_tasks", "max_message_bytes", "resume", "name")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     MAX_TASKS_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
     RESUME_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
     queue: str
     max_tasks: int
     max_message_bytes: int
     resume: str
-    def __init__(self, queue: _Optional[str] = ..., max_tasks: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., resume: _Optional[str] = ...) -> None: ...
+    name: str
+    def __init__(self, queue: _Optional[str] = ..., max_tasks: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., resume: _Optional[str] = ..., name: _Optional[str] = ...) -> None: ...
 
 class WorkResponse(_message.Message):
     __slots__ = ("tasks", "lost", "resume", "ending")
@@ -174,7 +212,7 @@ class ListQueuesResponse(_message.Message):
     def __init__(self, queues: _Optional[_Iterable[_Union[QueueDescription, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class QueueDescription(_message.Message):
-    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem", "dead_letters_expired_total", "oldest_due_age_ms", "unread_count_exact", "dead_letter_count_exact")
+    __slots__ = ("queue", "settings", "worker_count", "unread_count", "waiting_count", "delayed_count", "held_count", "dying_count", "dead_letter_count", "dead_total", "expired_total", "oldest_age_ms", "problem", "dead_letters_expired_total", "oldest_due_age_ms", "unread_count_exact", "dead_letter_count_exact", "paused", "rate_per_second", "cancelled_total")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     WORKER_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -192,6 +230,9 @@ class QueueDescription(_message.Message):
     OLDEST_DUE_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     UNREAD_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTER_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
+    RATE_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
+    CANCELLED_TOTAL_FIELD_NUMBER: _ClassVar[int]
     queue: str
     settings: QueueSettings
     worker_count: int
@@ -209,7 +250,10 @@ class QueueDescription(_message.Message):
     oldest_due_age_ms: int
     unread_count_exact: bool
     dead_letter_count_exact: bool
-    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ..., dead_letters_expired_total: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ..., unread_count_exact: bool = ..., dead_letter_count_exact: bool = ...) -> None: ...
+    paused: bool
+    rate_per_second: float
+    cancelled_total: int
+    def __init__(self, queue: _Optional[str] = ..., settings: _Optional[_Union[QueueSettings, _Mapping]] = ..., worker_count: _Optional[int] = ..., unread_count: _Optional[int] = ..., waiting_count: _Optional[int] = ..., delayed_count: _Optional[int] = ..., held_count: _Optional[int] = ..., dying_count: _Optional[int] = ..., dead_letter_count: _Optional[int] = ..., dead_total: _Optional[int] = ..., expired_total: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., problem: _Optional[str] = ..., dead_letters_expired_total: _Optional[int] = ..., oldest_due_age_ms: _Optional[int] = ..., unread_count_exact: bool = ..., dead_letter_count_exact: bool = ..., paused: bool = ..., rate_per_second: _Optional[float] = ..., cancelled_total: _Optional[int] = ...) -> None: ...
 
 class DescribeQueueRequest(_message.Message):
     __slots__ = ("queue",)
@@ -218,12 +262,26 @@ class DescribeQueueRequest(_message.Message):
     def __init__(self, queue: _Optional[str] = ...) -> None: ...
 
 class DescribeQueueResponse(_message.Message):
-    __slots__ = ("queue", "partitions")
+    __slots__ = ("queue", "partitions", "workers")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    WORKERS_FIELD_NUMBER: _ClassVar[int]
     queue: QueueDescription
     partitions: _containers.RepeatedCompositeFieldContainer[QueuePartition]
-    def __init__(self, queue: _Optional[_Union[QueueDescription, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[QueuePartition, _Mapping]]] = ...) -> None: ...
+    workers: _containers.RepeatedCompositeFieldContainer[QueueWorker]
+    def __init__(self, queue: _Optional[_Union[QueueDescription, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[QueuePartition, _Mapping]]] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ...) -> None: ...
+
+class QueueWorker(_message.Message):
+    __slots__ = ("name", "held_count", "lost_count", "max_tasks")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    HELD_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LOST_COUNT_FIELD_NUMBER: _ClassVar[int]
+    MAX_TASKS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    held_count: int
+    lost_count: int
+    max_tasks: int
+    def __init__(self, name: _Optional[str] = ..., held_count: _Optional[int] = ..., lost_count: _Optional[int] = ..., max_tasks: _Optional[int] = ...) -> None: ...
 
 class QueuePartition(_message.Message):
     __slots__ = ("topic", "partition", "unfinished_offset", "next_offset", "end_offset", "open_count", "redrive_offset")
@@ -302,3 +360,103 @@ class DeleteQueueRequest(_message.Message):
 class DeleteQueueResponse(_message.Message):
     __slots__ = ()
     def __init__(self) -> None: ...
+
+class TaskName(_message.Message):
+    __slots__ = ("topic", "partition", "offset")
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    topic: str
+    partition: int
+    offset: int
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+
+class TaskDescription(_message.Message):
+    __slots__ = ("name", "state", "attempts", "due_time_ms", "last_error", "worker", "letter")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    STATE_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
+    DUE_TIME_MS_FIELD_NUMBER: _ClassVar[int]
+    LAST_ERROR_FIELD_NUMBER: _ClassVar[int]
+    WORKER_FIELD_NUMBER: _ClassVar[int]
+    LETTER_FIELD_NUMBER: _ClassVar[int]
+    name: TaskName
+    state: TaskState
+    attempts: int
+    due_time_ms: int
+    last_error: str
+    worker: str
+    letter: TaskName
+    def __init__(self, name: _Optional[_Union[TaskName, _Mapping]] = ..., state: _Optional[_Union[TaskState, str]] = ..., attempts: _Optional[int] = ..., due_time_ms: _Optional[int] = ..., last_error: _Optional[str] = ..., worker: _Optional[str] = ..., letter: _Optional[_Union[TaskName, _Mapping]] = ...) -> None: ...
+
+class ListTasksRequest(_message.Message):
+    __slots__ = ("queue", "states", "tasks", "page_size", "page_token")
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
+    PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    queue: str
+    states: _containers.RepeatedScalarFieldContainer[TaskState]
+    tasks: _containers.RepeatedCompositeFieldContainer[TaskName]
+    page_size: int
+    page_token: str
+    def __init__(self, queue: _Optional[str] = ..., states: _Optional[_Iterable[_Union[TaskState, str]]] = ..., tasks: _Optional[_Iterable[_Union[TaskName, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+
+class ListTasksResponse(_message.Message):
+    __slots__ = ("tasks", "next_page_token")
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    tasks: _containers.RepeatedCompositeFieldContainer[TaskDescription]
+    next_page_token: str
+    def __init__(self, tasks: _Optional[_Iterable[_Union[TaskDescription, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
+
+class ChangeTasksRequest(_message.Message):
+    __slots__ = ("queue", "action", "tasks", "validate_only")
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
+    ACTION_FIELD_NUMBER: _ClassVar[int]
+    TASKS_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    queue: str
+    action: TaskAction
+    tasks: _containers.RepeatedCompositeFieldContainer[TaskName]
+    validate_only: bool
+    def __init__(self, queue: _Optional[str] = ..., action: _Optional[_Union[TaskAction, str]] = ..., tasks: _Optional[_Iterable[_Union[TaskName, _Mapping]]] = ..., validate_only: bool = ...) -> None: ...
+
+class ChangeTasksResponse(_message.Message):
+    __slots__ = ("results",)
+    RESULTS_FIELD_NUMBER: _ClassVar[int]
+    results: _containers.RepeatedCompositeFieldContainer[TaskChange]
+    def __init__(self, results: _Optional[_Iterable[_Union[TaskChange, _Mapping]]] = ...) -> None: ...
+
+class TaskChange(_message.Message):
+    __slots__ = ("name", "previous_state", "changed", "cause")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PREVIOUS_STATE_FIELD_NUMBER: _ClassVar[int]
+    CHANGED_FIELD_NUMBER: _ClassVar[int]
+    CAUSE_FIELD_NUMBER: _ClassVar[int]
+    name: TaskName
+    previous_state: TaskState
+    changed: bool
+    cause: str
+    def __init__(self, name: _Optional[_Union[TaskName, _Mapping]] = ..., previous_state: _Optional[_Union[TaskState, str]] = ..., changed: bool = ..., cause: _Optional[str] = ...) -> None: ...
+
+class ControlQueueRequest(_message.Message):
+    __slots__ = ("queue", "paused", "rate_per_second", "validate_only")
+    QUEUE_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
+    RATE_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
+    VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    queue: str
+    paused: bool
+    rate_per_second: float
+    validate_only: bool
+    def __init__(self, queue: _Optional[str] = ..., paused: bool = ..., rate_per_second: _Optional[float] = ..., validate_only: bool = ...) -> None: ...
+
+class ControlQueueResponse(_message.Message):
+    __slots__ = ("paused", "rate_per_second")
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
+    RATE_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
+    paused: bool
+    rate_per_second: float
+    def __init__(self, paused: bool = ..., rate_per_second: _Optional[float] = ...) -> None: ...

@@ -74,6 +74,21 @@ class QueueServiceStub(object):
                 request_serializer=taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueRequest.SerializeToString,
                 response_deserializer=taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueResponse.FromString,
                 _registered_method=True)
+        self.ListTasks = channel.unary_unary(
+                '/taffrail.v1.QueueService/ListTasks',
+                request_serializer=taffrail_dot_v1_dot_queue__service__pb2.ListTasksRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ListTasksResponse.FromString,
+                _registered_method=True)
+        self.ChangeTasks = channel.unary_unary(
+                '/taffrail.v1.QueueService/ChangeTasks',
+                request_serializer=taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksResponse.FromString,
+                _registered_method=True)
+        self.ControlQueue = channel.unary_unary(
+                '/taffrail.v1.QueueService/ControlQueue',
+                request_serializer=taffrail_dot_v1_dot_queue__service__pb2.ControlQueueRequest.SerializeToString,
+                response_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ControlQueueResponse.FromString,
+                _registered_method=True)
 
 
 class QueueServiceServicer(object):
@@ -127,6 +142,24 @@ class QueueServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ListTasks(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ChangeTasks(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ControlQueue(self, request, context):
+        """Missing associated documentation comment in .proto file."""
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_QueueServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -169,6 +202,21 @@ def add_QueueServiceServicer_to_server(servicer, server):
                     servicer.DeleteQueue,
                     request_deserializer=taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueRequest.FromString,
                     response_serializer=taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueResponse.SerializeToString,
+            ),
+            'ListTasks': grpc.unary_unary_rpc_method_handler(
+                    servicer.ListTasks,
+                    request_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ListTasksRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_queue__service__pb2.ListTasksResponse.SerializeToString,
+            ),
+            'ChangeTasks': grpc.unary_unary_rpc_method_handler(
+                    servicer.ChangeTasks,
+                    request_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksResponse.SerializeToString,
+            ),
+            'ControlQueue': grpc.unary_unary_rpc_method_handler(
+                    servicer.ControlQueue,
+                    request_deserializer=taffrail_dot_v1_dot_queue__service__pb2.ControlQueueRequest.FromString,
+                    response_serializer=taffrail_dot_v1_dot_queue__service__pb2.ControlQueueResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -387,6 +435,87 @@ class QueueService(object):
             '/taffrail.v1.QueueService/DeleteQueue',
             taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueRequest.SerializeToString,
             taffrail_dot_v1_dot_queue__service__pb2.DeleteQueueResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ListTasks(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.QueueService/ListTasks',
+            taffrail_dot_v1_dot_queue__service__pb2.ListTasksRequest.SerializeToString,
+            taffrail_dot_v1_dot_queue__service__pb2.ListTasksResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ChangeTasks(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.QueueService/ChangeTasks',
+            taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksRequest.SerializeToString,
+            taffrail_dot_v1_dot_queue__service__pb2.ChangeTasksResponse.FromString,
+            options,
+            channel_credentials,
+            insecure,
+            call_credentials,
+            compression,
+            wait_for_ready,
+            timeout,
+            metadata,
+            _registered_method=True)
+
+    @staticmethod
+    def ControlQueue(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(
+            request,
+            target,
+            '/taffrail.v1.QueueService/ControlQueue',
+            taffrail_dot_v1_dot_queue__service__pb2.ControlQueueRequest.SerializeToString,
+            taffrail_dot_v1_dot_queue__service__pb2.ControlQueueResponse.FromString,
             options,
             channel_credentials,
             insecure,

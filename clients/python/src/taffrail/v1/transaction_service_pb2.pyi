@@ -17,7 +17,7 @@ class Writer(_message.Message):
     def __init__(self, group_id: _Optional[str] = ..., producer_id: _Optional[int] = ...) -> None: ...
 
 class OpenWriterRequest(_message.Message):
-    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms", "instance_id", "staged")
+    __slots__ = ("group_id", "name", "replaces", "member_id", "timeout_ms", "instance_id", "staged", "holder")
     GROUP_ID_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     REPLACES_FIELD_NUMBER: _ClassVar[int]
@@ -25,6 +25,7 @@ class OpenWriterRequest(_message.Message):
     TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     INSTANCE_ID_FIELD_NUMBER: _ClassVar[int]
     STAGED_FIELD_NUMBER: _ClassVar[int]
+    HOLDER_FIELD_NUMBER: _ClassVar[int]
     group_id: str
     name: str
     replaces: int
@@ -32,7 +33,8 @@ class OpenWriterRequest(_message.Message):
     timeout_ms: int
     instance_id: int
     staged: bool
-    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., instance_id: _Optional[int] = ..., staged: bool = ...) -> None: ...
+    holder: int
+    def __init__(self, group_id: _Optional[str] = ..., name: _Optional[str] = ..., replaces: _Optional[int] = ..., member_id: _Optional[str] = ..., timeout_ms: _Optional[int] = ..., instance_id: _Optional[int] = ..., staged: bool = ..., holder: _Optional[int] = ...) -> None: ...
 
 class OpenWriterResponse(_message.Message):
     __slots__ = ("writer", "staged", "name_was_held")
@@ -139,12 +141,14 @@ class DescribeWritersRequest(_message.Message):
     def __init__(self, group_id: _Optional[str] = ...) -> None: ...
 
 class DescribeWritersResponse(_message.Message):
-    __slots__ = ("writers", "truncated")
+    __slots__ = ("writers", "truncated", "open_truncated")
     WRITERS_FIELD_NUMBER: _ClassVar[int]
     TRUNCATED_FIELD_NUMBER: _ClassVar[int]
+    OPEN_TRUNCATED_FIELD_NUMBER: _ClassVar[int]
     writers: _containers.RepeatedCompositeFieldContainer[WriterDescription]
     truncated: bool
-    def __init__(self, writers: _Optional[_Iterable[_Union[WriterDescription, _Mapping]]] = ..., truncated: bool = ...) -> None: ...
+    open_truncated: bool
+    def __init__(self, writers: _Optional[_Iterable[_Union[WriterDescription, _Mapping]]] = ..., truncated: bool = ..., open_truncated: bool = ...) -> None: ...
 
 class WriterDescription(_message.Message):
     __slots__ = ("writer", "name", "member_id", "timeout_ms", "committed_count", "closed_cause", "used_time_ms", "unmarked_count", "staged")

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file taffrail/v1/queue_service.proto.
  */
 export const file_taffrail_v1_queue_service: GenFile = /*@__PURE__*/
-  fileDesc("Ch90YWZmcmFpbC92MS9xdWV1ZV9zZXJ2aWNlLnByb3RvEgt0YWZmcmFpbC52MSK9AQoNUXVldWVTZXR0aW5ncxINCgV0b3BpYxgBIAEoCRISCgpkZWFkX3RvcGljGAIgASgJEg8KB29yZGVyZWQYAyABKAgSFAoMbWF4X2F0dGVtcHRzGAQgASgFEhIKCmJhY2tvZmZfbXMYBSABKAMSFgoObWF4X2JhY2tvZmZfbXMYBiABKAMSEgoKdGltZW91dF9tcxgHIAEoAxIQCghkZWxheV9tcxgIIAEoAxIQCghtYXhfb3BlbhgJIAEoBSJaCgtXb3JrUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIRCgltYXhfdGFza3MYAiABKAUSGQoRbWF4X21lc3NhZ2VfYnl0ZXMYAyABKAUSDgoGcmVzdW1lGAQgASgJIl4KDFdvcmtSZXNwb25zZRIgCgV0YXNrcxgBIAMoCzIRLnRhZmZyYWlsLnYxLlRhc2sSDAoEbG9zdBgCIAMoCRIOCgZyZXN1bWUYAyABKAkSDgoGZW5kaW5nGAQgASgIInIKBFRhc2sSCgoCaWQYASABKAkSDQoFdG9waWMYAiABKAkSEQoJcGFydGl0aW9uGAMgASgFEisKBnJlY29yZBgEIAEoCzIbLnRhZmZyYWlsLnYxLkNvbnN1bWVkUmVjb3JkEg8KB2F0dGVtcHQYBSABKAUivwEKDVNldHRsZVJlcXVlc3QSDQoFcXVldWUYASABKAkSDAoEZG9uZRgCIAMoCRIlCgVyZXRyeRgDIAMoCzIWLnRhZmZyYWlsLnYxLlRhc2tSZXRyeRIqCgZyZWplY3QYBCADKAsyGi50YWZmcmFpbC52MS5UYXNrUmVqZWN0aW9uEg8KB3JlbGVhc2UYBSADKAkSDAoEc3RvcBgGIAEoCRIPCgdydW5uaW5nGAcgAygJEg4KBnJlc3VtZRgIIAEoCSJgCglUYXNrUmV0cnkSCgoCaWQYASABKAkSDQoFZXJyb3IYAiABKAkSFQoIZGVsYXlfbXMYAyABKANIAIgBARIUCgxrZWVwX2F0dGVtcHQYBCABKAhCCwoJX2RlbGF5X21zIioKDVRhc2tSZWplY3Rpb24SCgoCaWQYASABKAkSDQoFZXJyb3IYAiABKAkiPgoOU2V0dGxlUmVzcG9uc2USLAoHcmVmdXNlZBgBIAMoCzIbLnRhZmZyYWlsLnYxLlJlZnVzZWRPdXRjb21lIisKDlJlZnVzZWRPdXRjb21lEgoKAmlkGAEgASgJEg0KBWNhdXNlGAIgASgJIrQBCg9QdXRRdWV1ZVJlcXVlc3QSDQoFcXVldWUYASABKAkSLAoIc2V0dGluZ3MYAiABKAsyGi50YWZmcmFpbC52MS5RdWV1ZVNldHRpbmdzEikKBXN0YXJ0GAMgASgLMhoudGFmZnJhaWwudjEuU3RhcnRQb3NpdGlvbhIiCgRtb2RlGAQgASgOMhQudGFmZnJhaWwudjEuUHV0TW9kZRIVCg12YWxpZGF0ZV9vbmx5GAUgASgIIp8BChBQdXRRdWV1ZVJlc3BvbnNlEg0KBXF1ZXVlGAEgASgJEiwKCHNldHRpbmdzGAIgASgLMhoudGFmZnJhaWwudjEuUXVldWVTZXR0aW5ncxIsCghwcmV2aW91cxgDIAEoCzIaLnRhZmZyYWlsLnYxLlF1ZXVlU2V0dGluZ3MSFAoHd2FybmluZxgEIAEoCUgAiAEBQgoKCF93YXJuaW5nIjoKEUxpc3RRdWV1ZXNSZXF1ZXN0EhEKCXBhZ2Vfc2l6ZRgBIAEoBRISCgpwYWdlX3Rva2VuGAIgASgJIlwKEkxpc3RRdWV1ZXNSZXNwb25zZRItCgZxdWV1ZXMYASADKAsyHS50YWZmcmFpbC52MS5RdWV1ZURlc2NyaXB0aW9uEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSKfBAoQUXVldWVEZXNjcmlwdGlvbhINCgVxdWV1ZRgBIAEoCRIsCghzZXR0aW5ncxgCIAEoCzIaLnRhZmZyYWlsLnYxLlF1ZXVlU2V0dGluZ3MSFAoMd29ya2VyX2NvdW50GAMgASgFEhkKDHVucmVhZF9jb3VudBgEIAEoA0gAiAEBEhUKDXdhaXRpbmdfY291bnQYBSABKAUSFQoNZGVsYXllZF9jb3VudBgGIAEoBRISCgpoZWxkX2NvdW50GAcgASgFEhMKC2R5aW5nX2NvdW50GAggASgFEh4KEWRlYWRfbGV0dGVyX2NvdW50GAkgASgDSAGIAQESEgoKZGVhZF90b3RhbBgKIAEoAxIVCg1leHBpcmVkX3RvdGFsGAsgASgDEhoKDW9sZGVzdF9hZ2VfbXMYDCABKANIAogBARIPCgdwcm9ibGVtGA0gASgJEiIKGmRlYWRfbGV0dGVyc19leHBpcmVkX3RvdGFsGA4gASgDEh4KEW9sZGVzdF9kdWVfYWdlX21zGA8gASgDSAOIAQESGgoSdW5yZWFkX2NvdW50X2V4YWN0GBAgASgIEh8KF2RlYWRfbGV0dGVyX2NvdW50X2V4YWN0GBEgASgIQg8KDV91bnJlYWRfY291bnRCFAoSX2RlYWRfbGV0dGVyX2NvdW50QhAKDl9vbGRlc3RfYWdlX21zQhQKEl9vbGRlc3RfZHVlX2FnZV9tcyIlChREZXNjcmliZVF1ZXVlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCSJ2ChVEZXNjcmliZVF1ZXVlUmVzcG9uc2USLAoFcXVldWUYASABKAsyHS50YWZmcmFpbC52MS5RdWV1ZURlc2NyaXB0aW9uEi8KCnBhcnRpdGlvbnMYAiADKAsyGy50YWZmcmFpbC52MS5RdWV1ZVBhcnRpdGlvbiLOAQoOUXVldWVQYXJ0aXRpb24SDQoFdG9waWMYASABKAkSEQoJcGFydGl0aW9uGAIgASgFEhkKEXVuZmluaXNoZWRfb2Zmc2V0GAMgASgDEhMKC25leHRfb2Zmc2V0GAQgASgDEhcKCmVuZF9vZmZzZXQYBSABKANIAIgBARISCgpvcGVuX2NvdW50GAYgASgFEhsKDnJlZHJpdmVfb2Zmc2V0GAcgASgDSAGIAQFCDQoLX2VuZF9vZmZzZXRCEQoPX3JlZHJpdmVfb2Zmc2V0IjYKDlJlZHJpdmVSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEhUKDXZhbGlkYXRlX29ubHkYAiABKAgiTQoPUmVkcml2ZVJlc3BvbnNlEhkKEWRlYWRfbGV0dGVyX2NvdW50GAEgASgDEh8KF2RlYWRfbGV0dGVyX2NvdW50X2V4YWN0GAIgASgIImEKEVJlc2V0UXVldWVSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEiYKAnRvGAIgASgLMhoudGFmZnJhaWwudjEuU3RhcnRQb3NpdGlvbhIVCg12YWxpZGF0ZV9vbmx5GAMgASgIIkEKElJlc2V0UXVldWVSZXNwb25zZRIrCgpwYXJ0aXRpb25zGAEgAygLMhcudGFmZnJhaWwudjEuUXVldWVSZXNldCKqAQoKUXVldWVSZXNldBIRCglwYXJ0aXRpb24YASABKAUSFwoPcHJldmlvdXNfb2Zmc2V0GAIgASgDEg4KBm9mZnNldBgDIAEoAxIVCg1kcm9wcGVkX2NvdW50GAQgASgFEhoKDXNraXBwZWRfY291bnQYBSABKANIAIgBARIbChNza2lwcGVkX2NvdW50X2V4YWN0GAYgASgIQhAKDl9za2lwcGVkX2NvdW50IjoKEkRlbGV0ZVF1ZXVlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIVCg12YWxpZGF0ZV9vbmx5GAIgASgIIhUKE0RlbGV0ZVF1ZXVlUmVzcG9uc2UqTAoHUHV0TW9kZRIYChRQVVRfTU9ERV9VTlNQRUNJRklFRBAAEhMKD1BVVF9NT0RFX0NSRUFURRABEhIKDlBVVF9NT0RFX0FMVEVSEAIy5wQKDFF1ZXVlU2VydmljZRI9CgRXb3JrEhgudGFmZnJhaWwudjEuV29ya1JlcXVlc3QaGS50YWZmcmFpbC52MS5Xb3JrUmVzcG9uc2UwARJBCgZTZXR0bGUSGi50YWZmcmFpbC52MS5TZXR0bGVSZXF1ZXN0GhsudGFmZnJhaWwudjEuU2V0dGxlUmVzcG9uc2USRwoIUHV0UXVldWUSHC50YWZmcmFpbC52MS5QdXRRdWV1ZVJlcXVlc3QaHS50YWZmcmFpbC52MS5QdXRRdWV1ZVJlc3BvbnNlEk0KCkxpc3RRdWV1ZXMSHi50YWZmcmFpbC52MS5MaXN0UXVldWVzUmVxdWVzdBofLnRhZmZyYWlsLnYxLkxpc3RRdWV1ZXNSZXNwb25zZRJWCg1EZXNjcmliZVF1ZXVlEiEudGFmZnJhaWwudjEuRGVzY3JpYmVRdWV1ZVJlcXVlc3QaIi50YWZmcmFpbC52MS5EZXNjcmliZVF1ZXVlUmVzcG9uc2USRAoHUmVkcml2ZRIbLnRhZmZyYWlsLnYxLlJlZHJpdmVSZXF1ZXN0GhwudGFmZnJhaWwudjEuUmVkcml2ZVJlc3BvbnNlEk0KClJlc2V0UXVldWUSHi50YWZmcmFpbC52MS5SZXNldFF1ZXVlUmVxdWVzdBofLnRhZmZyYWlsLnYxLlJlc2V0UXVldWVSZXNwb25zZRJQCgtEZWxldGVRdWV1ZRIfLnRhZmZyYWlsLnYxLkRlbGV0ZVF1ZXVlUmVxdWVzdBogLnRhZmZyYWlsLnYxLkRlbGV0ZVF1ZXVlUmVzcG9uc2VCXwoSaW8udGFmZnJhaWwuYXBpLnYxQhFRdWV1ZVNlcnZpY2VQcm90b1ABWiZ0YWZmcmFpbC5pby9hcGkvdGFmZnJhaWwvdjE7dGFmZnJhaWx2MaoCC1RhZmZyYWlsLlYxYgZwcm90bzM", [file_taffrail_v1_log_service]);
+  fileDesc("Ch90YWZmcmFpbC92MS9xdWV1ZV9zZXJ2aWNlLnByb3RvEgt0YWZmcmFpbC52MSK9AQoNUXVldWVTZXR0aW5ncxINCgV0b3BpYxgBIAEoCRISCgpkZWFkX3RvcGljGAIgASgJEg8KB29yZGVyZWQYAyABKAgSFAoMbWF4X2F0dGVtcHRzGAQgASgFEhIKCmJhY2tvZmZfbXMYBSABKAMSFgoObWF4X2JhY2tvZmZfbXMYBiABKAMSEgoKdGltZW91dF9tcxgHIAEoAxIQCghkZWxheV9tcxgIIAEoAxIQCghtYXhfb3BlbhgJIAEoBSJoCgtXb3JrUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIRCgltYXhfdGFza3MYAiABKAUSGQoRbWF4X21lc3NhZ2VfYnl0ZXMYAyABKAUSDgoGcmVzdW1lGAQgASgJEgwKBG5hbWUYBSABKAkiXgoMV29ya1Jlc3BvbnNlEiAKBXRhc2tzGAEgAygLMhEudGFmZnJhaWwudjEuVGFzaxIMCgRsb3N0GAIgAygJEg4KBnJlc3VtZRgDIAEoCRIOCgZlbmRpbmcYBCABKAgicgoEVGFzaxIKCgJpZBgBIAEoCRINCgV0b3BpYxgCIAEoCRIRCglwYXJ0aXRpb24YAyABKAUSKwoGcmVjb3JkGAQgASgLMhsudGFmZnJhaWwudjEuQ29uc3VtZWRSZWNvcmQSDwoHYXR0ZW1wdBgFIAEoBSK/AQoNU2V0dGxlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIMCgRkb25lGAIgAygJEiUKBXJldHJ5GAMgAygLMhYudGFmZnJhaWwudjEuVGFza1JldHJ5EioKBnJlamVjdBgEIAMoCzIaLnRhZmZyYWlsLnYxLlRhc2tSZWplY3Rpb24SDwoHcmVsZWFzZRgFIAMoCRIMCgRzdG9wGAYgASgJEg8KB3J1bm5pbmcYByADKAkSDgoGcmVzdW1lGAggASgJImAKCVRhc2tSZXRyeRIKCgJpZBgBIAEoCRINCgVlcnJvchgCIAEoCRIVCghkZWxheV9tcxgDIAEoA0gAiAEBEhQKDGtlZXBfYXR0ZW1wdBgEIAEoCEILCglfZGVsYXlfbXMiKgoNVGFza1JlamVjdGlvbhIKCgJpZBgBIAEoCRINCgVlcnJvchgCIAEoCSI+Cg5TZXR0bGVSZXNwb25zZRIsCgdyZWZ1c2VkGAEgAygLMhsudGFmZnJhaWwudjEuUmVmdXNlZE91dGNvbWUiKwoOUmVmdXNlZE91dGNvbWUSCgoCaWQYASABKAkSDQoFY2F1c2UYAiABKAkitAEKD1B1dFF1ZXVlUmVxdWVzdBINCgVxdWV1ZRgBIAEoCRIsCghzZXR0aW5ncxgCIAEoCzIaLnRhZmZyYWlsLnYxLlF1ZXVlU2V0dGluZ3MSKQoFc3RhcnQYAyABKAsyGi50YWZmcmFpbC52MS5TdGFydFBvc2l0aW9uEiIKBG1vZGUYBCABKA4yFC50YWZmcmFpbC52MS5QdXRNb2RlEhUKDXZhbGlkYXRlX29ubHkYBSABKAginwEKEFB1dFF1ZXVlUmVzcG9uc2USDQoFcXVldWUYASABKAkSLAoIc2V0dGluZ3MYAiABKAsyGi50YWZmcmFpbC52MS5RdWV1ZVNldHRpbmdzEiwKCHByZXZpb3VzGAMgASgLMhoudGFmZnJhaWwudjEuUXVldWVTZXR0aW5ncxIUCgd3YXJuaW5nGAQgASgJSACIAQFCCgoIX3dhcm5pbmciOgoRTGlzdFF1ZXVlc1JlcXVlc3QSEQoJcGFnZV9zaXplGAEgASgFEhIKCnBhZ2VfdG9rZW4YAiABKAkiXAoSTGlzdFF1ZXVlc1Jlc3BvbnNlEi0KBnF1ZXVlcxgBIAMoCzIdLnRhZmZyYWlsLnYxLlF1ZXVlRGVzY3JpcHRpb24SFwoPbmV4dF9wYWdlX3Rva2VuGAIgASgJIuEEChBRdWV1ZURlc2NyaXB0aW9uEg0KBXF1ZXVlGAEgASgJEiwKCHNldHRpbmdzGAIgASgLMhoudGFmZnJhaWwudjEuUXVldWVTZXR0aW5ncxIUCgx3b3JrZXJfY291bnQYAyABKAUSGQoMdW5yZWFkX2NvdW50GAQgASgDSACIAQESFQoNd2FpdGluZ19jb3VudBgFIAEoBRIVCg1kZWxheWVkX2NvdW50GAYgASgFEhIKCmhlbGRfY291bnQYByABKAUSEwoLZHlpbmdfY291bnQYCCABKAUSHgoRZGVhZF9sZXR0ZXJfY291bnQYCSABKANIAYgBARISCgpkZWFkX3RvdGFsGAogASgDEhUKDWV4cGlyZWRfdG90YWwYCyABKAMSGgoNb2xkZXN0X2FnZV9tcxgMIAEoA0gCiAEBEg8KB3Byb2JsZW0YDSABKAkSIgoaZGVhZF9sZXR0ZXJzX2V4cGlyZWRfdG90YWwYDiABKAMSHgoRb2xkZXN0X2R1ZV9hZ2VfbXMYDyABKANIA4gBARIaChJ1bnJlYWRfY291bnRfZXhhY3QYECABKAgSHwoXZGVhZF9sZXR0ZXJfY291bnRfZXhhY3QYESABKAgSDgoGcGF1c2VkGBIgASgIEhcKD3JhdGVfcGVyX3NlY29uZBgTIAEoARIXCg9jYW5jZWxsZWRfdG90YWwYFCABKANCDwoNX3VucmVhZF9jb3VudEIUChJfZGVhZF9sZXR0ZXJfY291bnRCEAoOX29sZGVzdF9hZ2VfbXNCFAoSX29sZGVzdF9kdWVfYWdlX21zIiUKFERlc2NyaWJlUXVldWVSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJIqEBChVEZXNjcmliZVF1ZXVlUmVzcG9uc2USLAoFcXVldWUYASABKAsyHS50YWZmcmFpbC52MS5RdWV1ZURlc2NyaXB0aW9uEi8KCnBhcnRpdGlvbnMYAiADKAsyGy50YWZmcmFpbC52MS5RdWV1ZVBhcnRpdGlvbhIpCgd3b3JrZXJzGAMgAygLMhgudGFmZnJhaWwudjEuUXVldWVXb3JrZXIiVgoLUXVldWVXb3JrZXISDAoEbmFtZRgBIAEoCRISCgpoZWxkX2NvdW50GAIgASgFEhIKCmxvc3RfY291bnQYAyABKAUSEQoJbWF4X3Rhc2tzGAQgASgFIs4BCg5RdWV1ZVBhcnRpdGlvbhINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKAUSGQoRdW5maW5pc2hlZF9vZmZzZXQYAyABKAMSEwoLbmV4dF9vZmZzZXQYBCABKAMSFwoKZW5kX29mZnNldBgFIAEoA0gAiAEBEhIKCm9wZW5fY291bnQYBiABKAUSGwoOcmVkcml2ZV9vZmZzZXQYByABKANIAYgBAUINCgtfZW5kX29mZnNldEIRCg9fcmVkcml2ZV9vZmZzZXQiNgoOUmVkcml2ZVJlcXVlc3QSDQoFcXVldWUYASABKAkSFQoNdmFsaWRhdGVfb25seRgCIAEoCCJNCg9SZWRyaXZlUmVzcG9uc2USGQoRZGVhZF9sZXR0ZXJfY291bnQYASABKAMSHwoXZGVhZF9sZXR0ZXJfY291bnRfZXhhY3QYAiABKAgiYQoRUmVzZXRRdWV1ZVJlcXVlc3QSDQoFcXVldWUYASABKAkSJgoCdG8YAiABKAsyGi50YWZmcmFpbC52MS5TdGFydFBvc2l0aW9uEhUKDXZhbGlkYXRlX29ubHkYAyABKAgiQQoSUmVzZXRRdWV1ZVJlc3BvbnNlEisKCnBhcnRpdGlvbnMYASADKAsyFy50YWZmcmFpbC52MS5RdWV1ZVJlc2V0IqoBCgpRdWV1ZVJlc2V0EhEKCXBhcnRpdGlvbhgBIAEoBRIXCg9wcmV2aW91c19vZmZzZXQYAiABKAMSDgoGb2Zmc2V0GAMgASgDEhUKDWRyb3BwZWRfY291bnQYBCABKAUSGgoNc2tpcHBlZF9jb3VudBgFIAEoA0gAiAEBEhsKE3NraXBwZWRfY291bnRfZXhhY3QYBiABKAhCEAoOX3NraXBwZWRfY291bnQiOgoSRGVsZXRlUXVldWVSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEhUKDXZhbGlkYXRlX29ubHkYAiABKAgiFQoTRGVsZXRlUXVldWVSZXNwb25zZSI8CghUYXNrTmFtZRINCgV0b3BpYxgBIAEoCRIRCglwYXJ0aXRpb24YAiABKAUSDgoGb2Zmc2V0GAMgASgDIuQBCg9UYXNrRGVzY3JpcHRpb24SIwoEbmFtZRgBIAEoCzIVLnRhZmZyYWlsLnYxLlRhc2tOYW1lEiUKBXN0YXRlGAIgASgOMhYudGFmZnJhaWwudjEuVGFza1N0YXRlEhAKCGF0dGVtcHRzGAMgASgFEhgKC2R1ZV90aW1lX21zGAQgASgDSACIAQESEgoKbGFzdF9lcnJvchgFIAEoCRIOCgZ3b3JrZXIYBiABKAkSJQoGbGV0dGVyGAcgASgLMhUudGFmZnJhaWwudjEuVGFza05hbWVCDgoMX2R1ZV90aW1lX21zIpYBChBMaXN0VGFza3NSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEiYKBnN0YXRlcxgCIAMoDjIWLnRhZmZyYWlsLnYxLlRhc2tTdGF0ZRIkCgV0YXNrcxgDIAMoCzIVLnRhZmZyYWlsLnYxLlRhc2tOYW1lEhEKCXBhZ2Vfc2l6ZRgEIAEoBRISCgpwYWdlX3Rva2VuGAUgASgJIlkKEUxpc3RUYXNrc1Jlc3BvbnNlEisKBXRhc2tzGAEgAygLMhwudGFmZnJhaWwudjEuVGFza0Rlc2NyaXB0aW9uEhcKD25leHRfcGFnZV90b2tlbhgCIAEoCSKJAQoSQ2hhbmdlVGFza3NSZXF1ZXN0Eg0KBXF1ZXVlGAEgASgJEicKBmFjdGlvbhgCIAEoDjIXLnRhZmZyYWlsLnYxLlRhc2tBY3Rpb24SJAoFdGFza3MYAyADKAsyFS50YWZmcmFpbC52MS5UYXNrTmFtZRIVCg12YWxpZGF0ZV9vbmx5GAQgASgIIj8KE0NoYW5nZVRhc2tzUmVzcG9uc2USKAoHcmVzdWx0cxgBIAMoCzIXLnRhZmZyYWlsLnYxLlRhc2tDaGFuZ2UigQEKClRhc2tDaGFuZ2USIwoEbmFtZRgBIAEoCzIVLnRhZmZyYWlsLnYxLlRhc2tOYW1lEi4KDnByZXZpb3VzX3N0YXRlGAIgASgOMhYudGFmZnJhaWwudjEuVGFza1N0YXRlEg8KB2NoYW5nZWQYAyABKAgSDQoFY2F1c2UYBCABKAkijQEKE0NvbnRyb2xRdWV1ZVJlcXVlc3QSDQoFcXVldWUYASABKAkSEwoGcGF1c2VkGAIgASgISACIAQESHAoPcmF0ZV9wZXJfc2Vjb25kGAMgASgBSAGIAQESFQoNdmFsaWRhdGVfb25seRgEIAEoCEIJCgdfcGF1c2VkQhIKEF9yYXRlX3Blcl9zZWNvbmQiPwoUQ29udHJvbFF1ZXVlUmVzcG9uc2USDgoGcGF1c2VkGAEgASgIEhcKD3JhdGVfcGVyX3NlY29uZBgCIAEoASpMCgdQdXRNb2RlEhgKFFBVVF9NT0RFX1VOU1BFQ0lGSUVEEAASEwoPUFVUX01PREVfQ1JFQVRFEAESEgoOUFVUX01PREVfQUxURVIQAir/AQoJVGFza1N0YXRlEhoKFlRBU0tfU1RBVEVfVU5TUEVDSUZJRUQQABIVChFUQVNLX1NUQVRFX1VOUkVBRBABEhYKElRBU0tfU1RBVEVfREVMQVlFRBACEhYKElRBU0tfU1RBVEVfV0FJVElORxADEhMKD1RBU0tfU1RBVEVfSEVMRBAEEhQKEFRBU0tfU1RBVEVfRFlJTkcQBRITCg9UQVNLX1NUQVRFX0RFQUQQBhIXChNUQVNLX1NUQVRFX0ZJTklTSEVEEAcSHwobVEFTS19TVEFURV9GSU5JU0hFRF9PUl9ERUFEEAgSFQoRVEFTS19TVEFURV9BQlNFTlQQCSqKAQoKVGFza0FjdGlvbhIbChdUQVNLX0FDVElPTl9VTlNQRUNJRklFRBAAEhYKElRBU0tfQUNUSU9OX0NBTkNFTBABEhUKEVRBU0tfQUNUSU9OX1JFVFJZEAISFwoTVEFTS19BQ1RJT05fUkVEUklWRRADEhcKE1RBU0tfQUNUSU9OX0RJU0NBUkQQBDLaBgoMUXVldWVTZXJ2aWNlEj0KBFdvcmsSGC50YWZmcmFpbC52MS5Xb3JrUmVxdWVzdBoZLnRhZmZyYWlsLnYxLldvcmtSZXNwb25zZTABEkEKBlNldHRsZRIaLnRhZmZyYWlsLnYxLlNldHRsZVJlcXVlc3QaGy50YWZmcmFpbC52MS5TZXR0bGVSZXNwb25zZRJHCghQdXRRdWV1ZRIcLnRhZmZyYWlsLnYxLlB1dFF1ZXVlUmVxdWVzdBodLnRhZmZyYWlsLnYxLlB1dFF1ZXVlUmVzcG9uc2USTQoKTGlzdFF1ZXVlcxIeLnRhZmZyYWlsLnYxLkxpc3RRdWV1ZXNSZXF1ZXN0Gh8udGFmZnJhaWwudjEuTGlzdFF1ZXVlc1Jlc3BvbnNlElYKDURlc2NyaWJlUXVldWUSIS50YWZmcmFpbC52MS5EZXNjcmliZVF1ZXVlUmVxdWVzdBoiLnRhZmZyYWlsLnYxLkRlc2NyaWJlUXVldWVSZXNwb25zZRJECgdSZWRyaXZlEhsudGFmZnJhaWwudjEuUmVkcml2ZVJlcXVlc3QaHC50YWZmcmFpbC52MS5SZWRyaXZlUmVzcG9uc2USTQoKUmVzZXRRdWV1ZRIeLnRhZmZyYWlsLnYxLlJlc2V0UXVldWVSZXF1ZXN0Gh8udGFmZnJhaWwudjEuUmVzZXRRdWV1ZVJlc3BvbnNlElAKC0RlbGV0ZVF1ZXVlEh8udGFmZnJhaWwudjEuRGVsZXRlUXVldWVSZXF1ZXN0GiAudGFmZnJhaWwudjEuRGVsZXRlUXVldWVSZXNwb25zZRJKCglMaXN0VGFza3MSHS50YWZmcmFpbC52MS5MaXN0VGFza3NSZXF1ZXN0Gh4udGFmZnJhaWwudjEuTGlzdFRhc2tzUmVzcG9uc2USUAoLQ2hhbmdlVGFza3MSHy50YWZmcmFpbC52MS5DaGFuZ2VUYXNrc1JlcXVlc3QaIC50YWZmcmFpbC52MS5DaGFuZ2VUYXNrc1Jlc3BvbnNlElMKDENvbnRyb2xRdWV1ZRIgLnRhZmZyYWlsLnYxLkNvbnRyb2xRdWV1ZVJlcXVlc3QaIS50YWZmcmFpbC52MS5Db250cm9sUXVldWVSZXNwb25zZUJfChJpby50YWZmcmFpbC5hcGkudjFCEVF1ZXVlU2VydmljZVByb3RvUAFaJnRhZmZyYWlsLmlvL2FwaS90YWZmcmFpbC92MTt0YWZmcmFpbHYxqgILVGFmZnJhaWwuVjFiBnByb3RvMw", [file_taffrail_v1_log_service]);
 
 /**
  * @generated from message taffrail.v1.QueueSettings
@@ -94,6 +94,11 @@ export type WorkRequest = Message<"taffrail.v1.WorkRequest"> & {
    * @generated from field: string resume = 4;
    */
   resume: string;
+
+  /**
+   * @generated from field: string name = 5;
+   */
+  name: string;
 };
 
 /**
@@ -518,6 +523,21 @@ export type QueueDescription = Message<"taffrail.v1.QueueDescription"> & {
    * @generated from field: bool dead_letter_count_exact = 17;
    */
   deadLetterCountExact: boolean;
+
+  /**
+   * @generated from field: bool paused = 18;
+   */
+  paused: boolean;
+
+  /**
+   * @generated from field: double rate_per_second = 19;
+   */
+  ratePerSecond: number;
+
+  /**
+   * @generated from field: int64 cancelled_total = 20;
+   */
+  cancelledTotal: bigint;
 };
 
 /**
@@ -557,6 +577,11 @@ export type DescribeQueueResponse = Message<"taffrail.v1.DescribeQueueResponse">
    * @generated from field: repeated taffrail.v1.QueuePartition partitions = 2;
    */
   partitions: QueuePartition[];
+
+  /**
+   * @generated from field: repeated taffrail.v1.QueueWorker workers = 3;
+   */
+  workers: QueueWorker[];
 };
 
 /**
@@ -565,6 +590,38 @@ export type DescribeQueueResponse = Message<"taffrail.v1.DescribeQueueResponse">
  */
 export const DescribeQueueResponseSchema: GenMessage<DescribeQueueResponse> = /*@__PURE__*/
   messageDesc(file_taffrail_v1_queue_service, 15);
+
+/**
+ * @generated from message taffrail.v1.QueueWorker
+ */
+export type QueueWorker = Message<"taffrail.v1.QueueWorker"> & {
+  /**
+   * @generated from field: string name = 1;
+   */
+  name: string;
+
+  /**
+   * @generated from field: int32 held_count = 2;
+   */
+  heldCount: number;
+
+  /**
+   * @generated from field: int32 lost_count = 3;
+   */
+  lostCount: number;
+
+  /**
+   * @generated from field: int32 max_tasks = 4;
+   */
+  maxTasks: number;
+};
+
+/**
+ * Describes the message taffrail.v1.QueueWorker.
+ * Use `create(QueueWorkerSchema)` to create a new message.
+ */
+export const QueueWorkerSchema: GenMessage<QueueWorker> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 16);
 
 /**
  * @generated from message taffrail.v1.QueuePartition
@@ -611,7 +668,7 @@ export type QueuePartition = Message<"taffrail.v1.QueuePartition"> & {
  * Use `create(QueuePartitionSchema)` to create a new message.
  */
 export const QueuePartitionSchema: GenMessage<QueuePartition> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 16);
+  messageDesc(file_taffrail_v1_queue_service, 17);
 
 /**
  * @generated from message taffrail.v1.RedriveRequest
@@ -633,7 +690,7 @@ export type RedriveRequest = Message<"taffrail.v1.RedriveRequest"> & {
  * Use `create(RedriveRequestSchema)` to create a new message.
  */
 export const RedriveRequestSchema: GenMessage<RedriveRequest> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 17);
+  messageDesc(file_taffrail_v1_queue_service, 18);
 
 /**
  * @generated from message taffrail.v1.RedriveResponse
@@ -655,7 +712,7 @@ export type RedriveResponse = Message<"taffrail.v1.RedriveResponse"> & {
  * Use `create(RedriveResponseSchema)` to create a new message.
  */
 export const RedriveResponseSchema: GenMessage<RedriveResponse> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 18);
+  messageDesc(file_taffrail_v1_queue_service, 19);
 
 /**
  * @generated from message taffrail.v1.ResetQueueRequest
@@ -682,7 +739,7 @@ export type ResetQueueRequest = Message<"taffrail.v1.ResetQueueRequest"> & {
  * Use `create(ResetQueueRequestSchema)` to create a new message.
  */
 export const ResetQueueRequestSchema: GenMessage<ResetQueueRequest> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 19);
+  messageDesc(file_taffrail_v1_queue_service, 20);
 
 /**
  * @generated from message taffrail.v1.ResetQueueResponse
@@ -699,7 +756,7 @@ export type ResetQueueResponse = Message<"taffrail.v1.ResetQueueResponse"> & {
  * Use `create(ResetQueueResponseSchema)` to create a new message.
  */
 export const ResetQueueResponseSchema: GenMessage<ResetQueueResponse> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 20);
+  messageDesc(file_taffrail_v1_queue_service, 21);
 
 /**
  * @generated from message taffrail.v1.QueueReset
@@ -741,7 +798,7 @@ export type QueueReset = Message<"taffrail.v1.QueueReset"> & {
  * Use `create(QueueResetSchema)` to create a new message.
  */
 export const QueueResetSchema: GenMessage<QueueReset> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 21);
+  messageDesc(file_taffrail_v1_queue_service, 22);
 
 /**
  * @generated from message taffrail.v1.DeleteQueueRequest
@@ -763,7 +820,7 @@ export type DeleteQueueRequest = Message<"taffrail.v1.DeleteQueueRequest"> & {
  * Use `create(DeleteQueueRequestSchema)` to create a new message.
  */
 export const DeleteQueueRequestSchema: GenMessage<DeleteQueueRequest> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 22);
+  messageDesc(file_taffrail_v1_queue_service, 23);
 
 /**
  * @generated from message taffrail.v1.DeleteQueueResponse
@@ -776,7 +833,275 @@ export type DeleteQueueResponse = Message<"taffrail.v1.DeleteQueueResponse"> & {
  * Use `create(DeleteQueueResponseSchema)` to create a new message.
  */
 export const DeleteQueueResponseSchema: GenMessage<DeleteQueueResponse> = /*@__PURE__*/
-  messageDesc(file_taffrail_v1_queue_service, 23);
+  messageDesc(file_taffrail_v1_queue_service, 24);
+
+/**
+ * @generated from message taffrail.v1.TaskName
+ */
+export type TaskName = Message<"taffrail.v1.TaskName"> & {
+  /**
+   * @generated from field: string topic = 1;
+   */
+  topic: string;
+
+  /**
+   * @generated from field: int32 partition = 2;
+   */
+  partition: number;
+
+  /**
+   * @generated from field: int64 offset = 3;
+   */
+  offset: bigint;
+};
+
+/**
+ * Describes the message taffrail.v1.TaskName.
+ * Use `create(TaskNameSchema)` to create a new message.
+ */
+export const TaskNameSchema: GenMessage<TaskName> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 25);
+
+/**
+ * @generated from message taffrail.v1.TaskDescription
+ */
+export type TaskDescription = Message<"taffrail.v1.TaskDescription"> & {
+  /**
+   * @generated from field: taffrail.v1.TaskName name = 1;
+   */
+  name?: TaskName | undefined;
+
+  /**
+   * @generated from field: taffrail.v1.TaskState state = 2;
+   */
+  state: TaskState;
+
+  /**
+   * @generated from field: int32 attempts = 3;
+   */
+  attempts: number;
+
+  /**
+   * @generated from field: optional int64 due_time_ms = 4;
+   */
+  dueTimeMs?: bigint | undefined;
+
+  /**
+   * @generated from field: string last_error = 5;
+   */
+  lastError: string;
+
+  /**
+   * @generated from field: string worker = 6;
+   */
+  worker: string;
+
+  /**
+   * @generated from field: taffrail.v1.TaskName letter = 7;
+   */
+  letter?: TaskName | undefined;
+};
+
+/**
+ * Describes the message taffrail.v1.TaskDescription.
+ * Use `create(TaskDescriptionSchema)` to create a new message.
+ */
+export const TaskDescriptionSchema: GenMessage<TaskDescription> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 26);
+
+/**
+ * @generated from message taffrail.v1.ListTasksRequest
+ */
+export type ListTasksRequest = Message<"taffrail.v1.ListTasksRequest"> & {
+  /**
+   * @generated from field: string queue = 1;
+   */
+  queue: string;
+
+  /**
+   * @generated from field: repeated taffrail.v1.TaskState states = 2;
+   */
+  states: TaskState[];
+
+  /**
+   * @generated from field: repeated taffrail.v1.TaskName tasks = 3;
+   */
+  tasks: TaskName[];
+
+  /**
+   * @generated from field: int32 page_size = 4;
+   */
+  pageSize: number;
+
+  /**
+   * @generated from field: string page_token = 5;
+   */
+  pageToken: string;
+};
+
+/**
+ * Describes the message taffrail.v1.ListTasksRequest.
+ * Use `create(ListTasksRequestSchema)` to create a new message.
+ */
+export const ListTasksRequestSchema: GenMessage<ListTasksRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 27);
+
+/**
+ * @generated from message taffrail.v1.ListTasksResponse
+ */
+export type ListTasksResponse = Message<"taffrail.v1.ListTasksResponse"> & {
+  /**
+   * @generated from field: repeated taffrail.v1.TaskDescription tasks = 1;
+   */
+  tasks: TaskDescription[];
+
+  /**
+   * @generated from field: string next_page_token = 2;
+   */
+  nextPageToken: string;
+};
+
+/**
+ * Describes the message taffrail.v1.ListTasksResponse.
+ * Use `create(ListTasksResponseSchema)` to create a new message.
+ */
+export const ListTasksResponseSchema: GenMessage<ListTasksResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 28);
+
+/**
+ * @generated from message taffrail.v1.ChangeTasksRequest
+ */
+export type ChangeTasksRequest = Message<"taffrail.v1.ChangeTasksRequest"> & {
+  /**
+   * @generated from field: string queue = 1;
+   */
+  queue: string;
+
+  /**
+   * @generated from field: taffrail.v1.TaskAction action = 2;
+   */
+  action: TaskAction;
+
+  /**
+   * @generated from field: repeated taffrail.v1.TaskName tasks = 3;
+   */
+  tasks: TaskName[];
+
+  /**
+   * @generated from field: bool validate_only = 4;
+   */
+  validateOnly: boolean;
+};
+
+/**
+ * Describes the message taffrail.v1.ChangeTasksRequest.
+ * Use `create(ChangeTasksRequestSchema)` to create a new message.
+ */
+export const ChangeTasksRequestSchema: GenMessage<ChangeTasksRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 29);
+
+/**
+ * @generated from message taffrail.v1.ChangeTasksResponse
+ */
+export type ChangeTasksResponse = Message<"taffrail.v1.ChangeTasksResponse"> & {
+  /**
+   * @generated from field: repeated taffrail.v1.TaskChange results = 1;
+   */
+  results: TaskChange[];
+};
+
+/**
+ * Describes the message taffrail.v1.ChangeTasksResponse.
+ * Use `create(ChangeTasksResponseSchema)` to create a new message.
+ */
+export const ChangeTasksResponseSchema: GenMessage<ChangeTasksResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 30);
+
+/**
+ * @generated from message taffrail.v1.TaskChange
+ */
+export type TaskChange = Message<"taffrail.v1.TaskChange"> & {
+  /**
+   * @generated from field: taffrail.v1.TaskName name = 1;
+   */
+  name?: TaskName | undefined;
+
+  /**
+   * @generated from field: taffrail.v1.TaskState previous_state = 2;
+   */
+  previousState: TaskState;
+
+  /**
+   * @generated from field: bool changed = 3;
+   */
+  changed: boolean;
+
+  /**
+   * @generated from field: string cause = 4;
+   */
+  cause: string;
+};
+
+/**
+ * Describes the message taffrail.v1.TaskChange.
+ * Use `create(TaskChangeSchema)` to create a new message.
+ */
+export const TaskChangeSchema: GenMessage<TaskChange> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 31);
+
+/**
+ * @generated from message taffrail.v1.ControlQueueRequest
+ */
+export type ControlQueueRequest = Message<"taffrail.v1.ControlQueueRequest"> & {
+  /**
+   * @generated from field: string queue = 1;
+   */
+  queue: string;
+
+  /**
+   * @generated from field: optional bool paused = 2;
+   */
+  paused?: boolean | undefined;
+
+  /**
+   * @generated from field: optional double rate_per_second = 3;
+   */
+  ratePerSecond?: number | undefined;
+
+  /**
+   * @generated from field: bool validate_only = 4;
+   */
+  validateOnly: boolean;
+};
+
+/**
+ * Describes the message taffrail.v1.ControlQueueRequest.
+ * Use `create(ControlQueueRequestSchema)` to create a new message.
+ */
+export const ControlQueueRequestSchema: GenMessage<ControlQueueRequest> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 32);
+
+/**
+ * @generated from message taffrail.v1.ControlQueueResponse
+ */
+export type ControlQueueResponse = Message<"taffrail.v1.ControlQueueResponse"> & {
+  /**
+   * @generated from field: bool paused = 1;
+   */
+  paused: boolean;
+
+  /**
+   * @generated from field: double rate_per_second = 2;
+   */
+  ratePerSecond: number;
+};
+
+/**
+ * Describes the message taffrail.v1.ControlQueueResponse.
+ * Use `create(ControlQueueResponseSchema)` to create a new message.
+ */
+export const ControlQueueResponseSchema: GenMessage<ControlQueueResponse> = /*@__PURE__*/
+  messageDesc(file_taffrail_v1_queue_service, 33);
 
 /**
  * @generated from enum taffrail.v1.PutMode
@@ -803,6 +1128,103 @@ export enum PutMode {
  */
 export const PutModeSchema: GenEnum<PutMode> = /*@__PURE__*/
   enumDesc(file_taffrail_v1_queue_service, 0);
+
+/**
+ * @generated from enum taffrail.v1.TaskState
+ */
+export enum TaskState {
+  /**
+   * @generated from enum value: TASK_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: TASK_STATE_UNREAD = 1;
+   */
+  UNREAD = 1,
+
+  /**
+   * @generated from enum value: TASK_STATE_DELAYED = 2;
+   */
+  DELAYED = 2,
+
+  /**
+   * @generated from enum value: TASK_STATE_WAITING = 3;
+   */
+  WAITING = 3,
+
+  /**
+   * @generated from enum value: TASK_STATE_HELD = 4;
+   */
+  HELD = 4,
+
+  /**
+   * @generated from enum value: TASK_STATE_DYING = 5;
+   */
+  DYING = 5,
+
+  /**
+   * @generated from enum value: TASK_STATE_DEAD = 6;
+   */
+  DEAD = 6,
+
+  /**
+   * @generated from enum value: TASK_STATE_FINISHED = 7;
+   */
+  FINISHED = 7,
+
+  /**
+   * @generated from enum value: TASK_STATE_FINISHED_OR_DEAD = 8;
+   */
+  FINISHED_OR_DEAD = 8,
+
+  /**
+   * @generated from enum value: TASK_STATE_ABSENT = 9;
+   */
+  ABSENT = 9,
+}
+
+/**
+ * Describes the enum taffrail.v1.TaskState.
+ */
+export const TaskStateSchema: GenEnum<TaskState> = /*@__PURE__*/
+  enumDesc(file_taffrail_v1_queue_service, 1);
+
+/**
+ * @generated from enum taffrail.v1.TaskAction
+ */
+export enum TaskAction {
+  /**
+   * @generated from enum value: TASK_ACTION_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED = 0,
+
+  /**
+   * @generated from enum value: TASK_ACTION_CANCEL = 1;
+   */
+  CANCEL = 1,
+
+  /**
+   * @generated from enum value: TASK_ACTION_RETRY = 2;
+   */
+  RETRY = 2,
+
+  /**
+   * @generated from enum value: TASK_ACTION_REDRIVE = 3;
+   */
+  REDRIVE = 3,
+
+  /**
+   * @generated from enum value: TASK_ACTION_DISCARD = 4;
+   */
+  DISCARD = 4,
+}
+
+/**
+ * Describes the enum taffrail.v1.TaskAction.
+ */
+export const TaskActionSchema: GenEnum<TaskAction> = /*@__PURE__*/
+  enumDesc(file_taffrail_v1_queue_service, 2);
 
 /**
  * @generated from service taffrail.v1.QueueService
@@ -871,6 +1293,30 @@ export const QueueService: GenService<{
     methodKind: "unary";
     input: typeof DeleteQueueRequestSchema;
     output: typeof DeleteQueueResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.QueueService.ListTasks
+   */
+  listTasks: {
+    methodKind: "unary";
+    input: typeof ListTasksRequestSchema;
+    output: typeof ListTasksResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.QueueService.ChangeTasks
+   */
+  changeTasks: {
+    methodKind: "unary";
+    input: typeof ChangeTasksRequestSchema;
+    output: typeof ChangeTasksResponseSchema;
+  },
+  /**
+   * @generated from rpc taffrail.v1.QueueService.ControlQueue
+   */
+  controlQueue: {
+    methodKind: "unary";
+    input: typeof ControlQueueRequestSchema;
+    output: typeof ControlQueueResponseSchema;
   },
 }> = /*@__PURE__*/
   serviceDesc(file_taffrail_v1_queue_service, 0);

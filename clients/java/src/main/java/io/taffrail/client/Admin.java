@@ -38,6 +38,10 @@ import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.RestoredTopic;
+import io.taffrail.client.admin.TaskChange;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
@@ -452,6 +456,64 @@ public interface Admin {
 
     /** Describes a work queue. Fails with UNKNOWN_GROUP. */
     default CompletableFuture<QueueDescription> describeQueue(String queue) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Describes a job of a work queue, in any state. */
+    default CompletableFuture<TaskDescription> describeTask(String queue, TaskName job) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Does the same for 1 to 100 jobs, in their order. */
+    default CompletableFuture<List<TaskDescription>> describeTasks(
+            String queue, List<TaskName> jobs) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Lists the first unfinished jobs of a work queue that have one of the states, or any if none
+     * is given.
+     */
+    default CompletableFuture<List<TaskDescription>> listTasks(
+            String queue, Set<TaskState> states, int limit) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
+     * Ends an unfinished job. If its previous state is HELD, the worker is told, and may still
+     * finish it.
+     */
+    default CompletableFuture<TaskChange> cancelTask(String queue, TaskName job) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Runs a job now that waits for its due time or for a retry. */
+    default CompletableFuture<TaskChange> retryTask(String queue, TaskName job) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Runs the dead letter of a job now, with new attempts. */
+    default CompletableFuture<TaskChange> redriveTask(String queue, TaskName job) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Ends the dead letter of a job, so that no redrive runs it. */
+    default CompletableFuture<TaskChange> discardTask(String queue, TaskName job) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Lets a work queue deliver no tasks until it is resumed. Running ones continue. */
+    default CompletableFuture<Void> pauseQueue(String queue) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Ends the pause of a work queue. */
+    default CompletableFuture<Void> resumeQueue(String queue) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /** Limits the tasks that a work queue delivers to all its workers. 0 removes the limit. */
+    default CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 

@@ -6,11 +6,13 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
@@ -25,6 +27,7 @@ public final class ProducerRecord {
     private final byte[] value;
     private final List<RecordHeader> headers;
     private final OptionalLong timestampMs;
+    private final Optional<Instant> deliverAt;
 
     private ProducerRecord(
             String topic,
@@ -32,7 +35,8 @@ public final class ProducerRecord {
             byte[] key,
             byte[] value,
             List<RecordHeader> headers,
-            OptionalLong timestampMs) {
+            OptionalLong timestampMs,
+            Optional<Instant> deliverAt) {
 
         this.topic = topic;
         this.partition = partition;
@@ -40,6 +44,7 @@ public final class ProducerRecord {
         this.value = value;
         this.headers = headers;
         this.timestampMs = timestampMs;
+        this.deliverAt = deliverAt;
     }
 
     /** Creates a record without a key. The producer chooses the partition. */
@@ -56,7 +61,13 @@ public final class ProducerRecord {
     public static ProducerRecord of(String topic, byte[] key, byte[] value) {
         TopicPartition.requireTopicName(topic);
         return new ProducerRecord(
-                topic, OptionalInt.empty(), key, value, List.of(), OptionalLong.empty());
+                topic,
+                OptionalInt.empty(),
+                key,
+                value,
+                List.of(),
+                OptionalLong.empty(),
+                Optional.empty());
     }
 
     /** Creates a record without a key from text, encoded in UTF-8. */
@@ -89,7 +100,8 @@ public final class ProducerRecord {
         if (number < 0) {
             throw new IllegalArgumentException("partition " + number + " is negative");
         }
-        return new ProducerRecord(topic, OptionalInt.of(number), key, value, headers, timestampMs);
+        return new ProducerRecord(
+                topic, OptionalInt.of(number), key, value, headers, timestampMs, deliverAt);
     }
 
     /**
@@ -132,7 +144,14 @@ public final class ProducerRecord {
                         "withHeaders removes the record's due time: call withDeliverAt after it");
             }
         }
-        return new ProducerRecord(topic, partition, key, value, List.copyOf(all), timestampMs);
+        return new ProducerRecord(
+                topic,
+                partition,
+                key,
+                value,
+                List.copyOf(all),
+                timestampMs,
+                deliverAt.filter(due -> all.contains(dueTime(due))));
     }
 
     /**
@@ -142,13 +161,13 @@ public final class ProducerRecord {
     public ProducerRecord withTimestampMs(long timestamp) {
         Doubts.ofTime("the timestampMs of a record", timestamp);
         return new ProducerRecord(
-                topic, partition, key, value, headers, OptionalLong.of(timestamp));
+                topic, partition, key, value, headers, OptionalLong.of(timestamp), deliverAt);
     }
 
     /**
      * Returns a copy of this record that no work queue delivers before a time. Consumers get it at
      * once. The time is a header, so call this after {@link #withHeaders}. It replaces an earlier
-     * one.
+     * one. {@link Producer#send} fails if the topic's retention ends before it.
      */
     public ProducerRecord withDeliverAt(Instant due) {
         if (!Doubts.isUsualTime(Objects.requireNonNull(due, "deliverAt").toEpochMilli())) {
@@ -157,8 +176,21 @@ public final class ProducerRecord {
         }
         List<RecordHeader> all = new ArrayList<>(headers);
         all.removeIf(ProducerRecord::isDueTime);
-        all.add(RecordHeader.of(Doubts.DELIVER_AT, utf8(Long.toString(due.toEpochMilli()))));
-        return withHeaders(all);
+        all.add(dueTime(due));
+        return new ProducerRecord(
+                topic, partition, key, value, List.copyOf(all), timestampMs, Optional.of(due));
+    }
+
+    /** Does the same as {@link #withDeliverAt}, for a time that is counted from this call. */
+    public ProducerRecord withDeliverAfter(Duration delay) {
+        if (Objects.requireNonNull(delay, "deliverAfter").isNegative()) {
+            throw new IllegalArgumentException("deliverAfter is negative: " + delay);
+        }
+        return withDeliverAt(Instant.now().plus(delay));
+    }
+
+    private static RecordHeader dueTime(Instant due) {
+        return RecordHeader.of(Doubts.DELIVER_AT, utf8(Long.toString(due.toEpochMilli())));
     }
 
     private static boolean isDueTime(RecordHeader header) {
@@ -194,6 +226,11 @@ public final class ProducerRecord {
      */
     public OptionalLong timestampMs() {
         return timestampMs;
+    }
+
+    /** Returns the time from {@link #withDeliverAt} or {@link #withDeliverAfter}. */
+    public Optional<Instant> deliverAt() {
+        return deliverAt;
     }
 
     private static byte[] utf8(String text) {

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  *
  * @param unread offsets that have not become tasks yet
  * @param waiting open tasks that wait for a worker, or for their key
- * @param delayed open tasks that wait for their time
+ * @param delayed jobs that wait for their time
  * @param held tasks that workers hold
  * @param dying tasks whose dead letters are not stored yet
  * @param deadLetters records in the dead topic that no redrive has covered
@@ -27,6 +27,10 @@ import java.util.OptionalLong;
  * @param unreadExact false if {@code unread} is only an upper bound, which may include aborted
  *     records and the markers of transactions
  * @param deadLettersExact false if {@code deadLetters} is only an upper bound
+ * @param paused whether it delivers no tasks until it is resumed
+ * @param ratePerSecond limit for the tasks that it delivers, or 0
+ * @param cancelledTotal jobs that were cancelled since the queue was created
+ * @param firstWorkers up to 100 workers; none in a list of queues
  */
 public record QueueDescription(
         String queue,
@@ -46,7 +50,11 @@ public record QueueDescription(
         long deadLettersExpiredTotal,
         Optional<Duration> oldestDueAge,
         boolean unreadExact,
-        boolean deadLettersExact) {
+        boolean deadLettersExact,
+        boolean paused,
+        double ratePerSecond,
+        long cancelledTotal,
+        List<Worker> firstWorkers) {
     /** Creates a description with the figures of version 1.0.0. */
     public QueueDescription(
             String queue,
@@ -81,7 +89,11 @@ public record QueueDescription(
                 0,
                 Optional.empty(),
                 false,
-                false);
+                false,
+                false,
+                0,
+                0,
+                List.of());
     }
 
     /**
@@ -98,4 +110,12 @@ public record QueueDescription(
             OptionalLong endOffset,
             int open,
             OptionalLong redriveOffset) {}
+
+    /**
+     * Worker of the queue.
+     *
+     * @param name its host and process id
+     * @param lost tasks that were taken from it, and that it may still run
+     */
+    public record Worker(String name, int held, int lost, int maxTasks) {}
 }

@@ -4,6 +4,7 @@ package io.taffrail.client.connection;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 
 /**
  * Metadata of a topic.
@@ -11,9 +12,14 @@ import java.util.OptionalInt;
  * @param topicId topic id as text
  * @param version version of the metadata that this state is from
  * @param leaders leaders of the partitions, indexed by partition number
+ * @param retentionMs time for which the topic keeps a record, if that is limited and known
  */
 public record TopicInfo(
-        String topic, String topicId, MetadataVersion version, List<Leader> leaders) {
+        String topic,
+        String topicId,
+        MetadataVersion version,
+        List<Leader> leaders,
+        OptionalLong retentionMs) {
     /**
      * Leader of a partition.
      *

@@ -3,6 +3,7 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.v1.DeleteQueueRequest;
 import io.taffrail.api.v1.DescribeQueueRequest;
+import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.ListQueuesRequest;
 import io.taffrail.api.v1.ListQueuesResponse;
 import io.taffrail.api.v1.PutMode;
@@ -113,7 +114,11 @@ public final class QueueCalls {
                         pages ->
                                 Reply.each(
                                         Pages.join(pages, ListQueuesResponse::getQueuesList),
-                                        queue -> description(queue, List.of())));
+                                        queue ->
+                                                description(
+                                                        DescribeQueueResponse.newBuilder()
+                                                                .setQueue(queue)
+                                                                .build())));
     }
 
     public CompletableFuture<Reply<QueueDescription>> describe(String queue) {
@@ -122,12 +127,7 @@ public final class QueueCalls {
                         QueueServiceGrpc.getDescribeQueueMethod(),
                         DescribeQueueRequest.newBuilder().setQueue(queue).build(),
                         cannot("describe", queue))
-                .thenApply(
-                        answer ->
-                                new Reply<>(
-                                        answer,
-                                        description(
-                                                answer.getQueue(), answer.getPartitionsList())));
+                .thenApply(answer -> new Reply<>(answer, description(answer)));
     }
 
     /**
@@ -210,8 +210,8 @@ public final class QueueCalls {
                 settings.getMaxOpen());
     }
 
-    private static QueueDescription description(
-            io.taffrail.api.v1.QueueDescription queue, List<QueuePartition> partitions) {
+    private static QueueDescription description(DescribeQueueResponse answer) {
+        io.taffrail.api.v1.QueueDescription queue = answer.getQueue();
         return new QueueDescription(
                 queue.getQueue(),
                 settings(queue.getSettings()),
@@ -228,13 +228,25 @@ public final class QueueCalls {
                         ? Optional.of(Duration.ofMillis(queue.getOldestAgeMs()))
                         : Optional.empty(),
                 queue.getProblem(),
-                partitions.stream().map(QueueCalls::partition).toList(),
+                answer.getPartitionsList().stream().map(QueueCalls::partition).toList(),
                 queue.getDeadLettersExpiredTotal(),
                 queue.hasOldestDueAgeMs()
                         ? Optional.of(Duration.ofMillis(queue.getOldestDueAgeMs()))
                         : Optional.empty(),
                 queue.getUnreadCountExact(),
-                queue.getDeadLetterCountExact());
+                queue.getDeadLetterCountExact(),
+                queue.getPaused(),
+                queue.getRatePerSecond(),
+                queue.getCancelledTotal(),
+                answer.getWorkersList().stream()
+                        .map(
+                                each ->
+                                        new QueueDescription.Worker(
+                                                each.getName(),
+                                                each.getHeldCount(),
+                                                each.getLostCount(),
+                                                each.getMaxTasks()))
+                        .toList());
     }
 
     private static QueueDescription.Partition partition(QueuePartition each) {

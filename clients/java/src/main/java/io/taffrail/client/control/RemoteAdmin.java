@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.TaskAction;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
@@ -41,6 +43,10 @@ import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
 import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.RestoredTopic;
+import io.taffrail.client.admin.TaskChange;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
@@ -77,6 +83,7 @@ public final class RemoteAdmin implements Admin {
     private final BackupCalls backups;
     private final GroupCalls groups;
     private final QueueCalls queues;
+    private final TaskCalls tasks;
     private final TransactionCalls transactions;
 
     public RemoteAdmin(Connection connection) {
@@ -90,6 +97,7 @@ public final class RemoteAdmin implements Admin {
         this.backups = new BackupCalls(connection);
         this.groups = new GroupCalls(connection);
         this.queues = new QueueCalls(connection);
+        this.tasks = new TaskCalls(connection);
         this.transactions = new TransactionCalls(connection);
     }
 
@@ -128,6 +136,10 @@ public final class RemoteAdmin implements Admin {
 
     public GroupCalls groups() {
         return groups;
+    }
+
+    public TaskCalls tasks() {
+        return tasks;
     }
 
     public QueueCalls queues() {
@@ -409,6 +421,66 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<QueueDescription> describeQueue(String queue) {
         return queues.describe(queue).thenApply(Reply::value);
+    }
+
+    @Override
+    public CompletableFuture<TaskDescription> describeTask(String queue, TaskName job) {
+        return tasks.describe(queue, List.of(job)).thenApply(found -> found.get(0).value());
+    }
+
+    @Override
+    public CompletableFuture<List<TaskDescription>> describeTasks(
+            String queue, List<TaskName> jobs) {
+        return jobs.isEmpty()
+                ? CompletableFuture.completedFuture(List.of())
+                : tasks.describe(queue, jobs).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<List<TaskDescription>> listTasks(
+            String queue, Set<TaskState> states, int limit) {
+        return tasks.list(queue, states, limit).thenApply(Reply::values);
+    }
+
+    @Override
+    public CompletableFuture<TaskChange> cancelTask(String queue, TaskName job) {
+        return tasks.change(queue, TaskAction.TASK_ACTION_CANCEL, job);
+    }
+
+    @Override
+    public CompletableFuture<TaskChange> retryTask(String queue, TaskName job) {
+        return tasks.change(queue, TaskAction.TASK_ACTION_RETRY, job);
+    }
+
+    @Override
+    public CompletableFuture<TaskChange> redriveTask(String queue, TaskName job) {
+        return tasks.change(queue, TaskAction.TASK_ACTION_REDRIVE, job);
+    }
+
+    @Override
+    public CompletableFuture<TaskChange> discardTask(String queue, TaskName job) {
+        return tasks.change(queue, TaskAction.TASK_ACTION_DISCARD, job);
+    }
+
+    @Override
+    public CompletableFuture<Void> pauseQueue(String queue) {
+        return tasks.control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(true))
+                .thenAccept(done -> {});
+    }
+
+    @Override
+    public CompletableFuture<Void> resumeQueue(String queue) {
+        return tasks.control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(false))
+                .thenAccept(done -> {});
+    }
+
+    @Override
+    public CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond) {
+        return tasks.control(
+                        ControlQueueRequest.newBuilder()
+                                .setQueue(queue)
+                                .setRatePerSecond(tasksPerSecond))
+                .thenAccept(done -> {});
     }
 
     @Override

@@ -16,6 +16,7 @@ public final class RecordCopy {
         if (!record.headers().isEmpty()) {
             copy = copy.withHeaders(record.headers().stream().map(RecordCopy::copy).toList());
         }
+        copy = record.deliverAt().isPresent() ? copy.withDeliverAt(record.deliverAt().get()) : copy;
         return record.partition().isPresent()
                 ? copy.withPartition(record.partition().getAsInt())
                 : copy;

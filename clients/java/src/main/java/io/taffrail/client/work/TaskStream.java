@@ -74,6 +74,7 @@ final class TaskStream {
         this.request =
                 WorkRequest.newBuilder()
                         .setQueue(queue)
+                        .setName(WorkerName.OF_THIS_PROCESS)
                         .setMaxTasks(maxTasks)
                         .setMaxMessageBytes(MAX_MESSAGE_BYTES);
         this.listener = listener;

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+
+	"google.golang.org/grpc/codes"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+func (s Stored) taskNames() []*pb.TaskName {
+	return []*pb.TaskName{{Topic: s.Topic, Partition: s.Partition, Offset: s.Offset}}
+}
+
+// DescribeTask returns a job of a work queue, in any state. The job is the result of sending it.
+func (c *Client) DescribeTask(ctx context.Context, queue string, job Stored) (*pb.TaskDescription, error) {
+	request := &pb.ListTasksRequest{Queue: queue, Tasks: job.taskNames()}
+	response, err := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.ListTasks, request)
+	if err != nil {
+		return nil, err
+	}
+	return response.GetTasks()[0], nil
+}
+
+// ListTasks returns up to limit unfinished jobs that have one of the states, or any state.
+func (c *Client) ListTasks(ctx context.Context, queue string, limit int, states ...pb.TaskState) ([]*pb.TaskDescription, error) {
+	if limit < 1 {
+		return nil, newError(codes.InvalidArgument, "", "limit must be at least 1, but is %d", limit)
+	}
+	var found []*pb.TaskDescription
+	for token := ""; ; {
+		request := &pb.ListTasksRequest{Queue: queue, States: states, PageSize: int32(min(limit-len(found), 500)), PageToken: token}
+		page, err := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.ListTasks, request)
+		if err != nil {
+			return nil, err
+		}
+		found = append(found, page.GetTasks()...)
+		if token = page.GetNextPageToken(); token == "" || len(found) >= limit {
+			return found, nil
+		}
+	}
+}
+
+// CancelTask ends an unfinished job. Check Changed of the result. If a worker holds the job, it is
+// told, and may still finish it.
+func (c *Client) CancelTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_CANCEL, job)
+}
+
+// RetryTask runs a job now that waits for its due time or for a retry.
+func (c *Client) RetryTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_RETRY, job)
+}
+
+// RedriveTask runs a job's dead letter now, with new attempts.
+func (c *Client) RedriveTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_REDRIVE, job)
+}
+
+// DiscardTask ends a job's dead letter, so that no redrive runs it.
+func (c *Client) DiscardTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_DISCARD, job)
+}
+
+func (c *Client) changeTask(ctx context.Context, queue string, action pb.TaskAction, job Stored) (*pb.TaskChange, error) {
+	request := &pb.ChangeTasksRequest{Queue: queue, Action: action, Tasks: job.taskNames()}
+	response, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.ChangeTasks, request)
+	if err != nil {
+		return nil, err
+	}
+	return response.GetResults()[0], nil
+}
+
+// PauseQueue lets a work queue deliver no tasks until it is resumed. Running ones continue.
+func (c *Client) PauseQueue(ctx context.Context, queue string) error {
+	return c.controlQueue(ctx, &pb.ControlQueueRequest{Queue: queue, Paused: new(true)})
+}
+
+// ResumeQueue ends the pause of a work queue.
+func (c *Client) ResumeQueue(ctx context.Context, queue string) error {
+	return c.controlQueue(ctx, &pb.ControlQueueRequest{Queue: queue, Paused: new(false)})
+}
+
+// LimitQueue limits the tasks that a work queue delivers to all its workers. 0 removes the limit.
+func (c *Client) LimitQueue(ctx context.Context, queue string, perSecond float64) error {
+	return c.controlQueue(ctx, &pb.ControlQueueRequest{Queue: queue, RatePerSecond: &perSecond})
+}
+
+func (c *Client) controlQueue(ctx context.Context, request *pb.ControlQueueRequest) error {
+	_, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.ControlQueue, request)
+	return err
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package taffrail
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	pb "taffrail.io/api/taffrail/v1"
+)
+
+func TestAJobIsNamedByTheResultOfSend(t *testing.T) {
+	client, topic := withTopic(t)
+	ctx := t.Context()
+	expectError(t, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic}, Latest()), nil)
+	cancelled := must(client.Send(ctx, topic, Record{Value: []byte("cancelled")}))
+	job := must(client.Send(ctx, topic, Record{Value: []byte("later")}.WithDeliverAfter(time.Hour)))
+	expectEqual(t, len(must(client.ListTasks(ctx, topic, 5, pb.TaskState_TASK_STATE_UNREAD))), 2)
+	expectEqual(t, must(client.CancelTask(ctx, topic, cancelled)).GetChanged(), true)
+	expectEqual(t, must(client.RedriveTask(ctx, topic, job)).GetCause(), "it is no dead letter")
+	expectEqual(t, must(client.DiscardTask(ctx, topic, job)).GetChanged(), false)
+	expectEqual(t, must(client.RetryTask(ctx, topic, job)).GetChanged(), true)
+
+	working, stop := context.WithCancel(ctx)
+	defer stop()
+	var value, worker string
+	_ = client.Work(working, topic, func(_ context.Context, task *Task) error {
+		value, worker = string(task.Record.Value), must(client.DescribeTask(ctx, topic, job)).GetWorker()
+		stop()
+		return nil
+	}, 1)
+	expectEqual(t, value, "later")
+	expectEqual(t, strings.HasSuffix(worker, fmt.Sprintf(":%d", os.Getpid())), true)
+}
+
+func TestAQueueIsPausedAndLimited(t *testing.T) {
+	client, topic := withTopic(t)
+	ctx := t.Context()
+	controls := func() string {
+		queue := must(client.DescribeQueue(ctx, topic))
+		return fmt.Sprint(queue.GetPaused(), queue.GetRatePerSecond())
+	}
+	expectError(t, client.CreateQueue(ctx, topic, &pb.QueueSettings{Topic: topic}, Earliest()), nil)
+	expectError(t, client.PauseQueue(ctx, topic), nil)
+	expectError(t, client.LimitQueue(ctx, topic, 2.5), nil)
+	expectEqual(t, controls(), "true 2.5")
+	expectError(t, client.ResumeQueue(ctx, topic), nil)
+	expectError(t, client.LimitQueue(ctx, topic, 0), nil)
+	expectEqual(t, controls(), "false 0")
+}
+
+func TestAJobThatRetentionWouldDeleteIsRefused(t *testing.T) {
+	client, topic := withTopic(t)
+	must(client.Send(t.Context(), topic, Record{}.WithDeliverAfter(6*24*time.Hour)))
+	expectMessage(t, errorOf(client.Send(t.Context(), topic, Record{}.WithDeliverAfter(8*24*time.Hour))), "raise its retention.ms")
+}

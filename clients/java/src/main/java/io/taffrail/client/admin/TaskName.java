@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.admin;
+
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.RecordMetadata;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * Name of a job in a work queue: the place of its record. Its text is {@code
+ * TOPIC/PARTITION/OFFSET}.
+ */
+public record TaskName(PartitionRef partition, long offset) {
+    private static final Pattern TEXT = Pattern.compile("([^/]+)/([0-9]{1,9})/([0-9]{1,18})");
+
+    /** Returns the name of the job that was sent with this result. */
+    public static TaskName of(RecordMetadata sent) {
+        return new TaskName(
+                sent.partition(),
+                sent.offset()
+                        .orElseThrow(
+                                () ->
+                                        new IllegalArgumentException(
+                                                "the broker has not named the record's offset")));
+    }
+
+    /**
+     * Reads what {@link #toString} has written.
+     *
+     * @throws IllegalArgumentException if the text has another form
+     */
+    public static TaskName parse(String text) {
+        Matcher parts = TEXT.matcher(text);
+        if (!parts.matches()) {
+            throw new IllegalArgumentException(
+                    "expected a job such as emails/0/42, which is TOPIC/PARTITION/OFFSET");
+        }
+        return new TaskName(
+                PartitionRef.of(parts.group(1), Integer.parseInt(parts.group(2))),
+                Long.parseLong(parts.group(3)));
+    }
+
+    @Override
+    public String toString() {
+        return partition.topic() + "/" + partition.partition() + "/" + offset;
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.admin;
+
+import java.util.EnumSet;
+import java.util.Set;
+
+/** State of a job in a work queue. */
+public enum TaskState {
+    /** The queue has not read its record yet. */
+    UNREAD,
+    /** It waits for its due time, or for a retry. */
+    DELAYED,
+    /** It is due, and waits for a worker or for its key. */
+    WAITING,
+    /** A worker holds it. */
+    HELD,
+    /** Its dead letter is being stored. */
+    DYING,
+    /** It is a dead letter. */
+    DEAD,
+    /** It is done, cancelled, discarded or expired. */
+    FINISHED,
+    /** It is one of the last two, but the queue has too many dead letters to search. */
+    FINISHED_OR_DEAD,
+    /** The topic has no such record. */
+    ABSENT,
+    /** A later version has added the state. */
+    UNKNOWN;
+
+    /** Returns the states that a list can select. */
+    public static Set<TaskState> unfinished() {
+        return EnumSet.range(UNREAD, DEAD);
+    }
+}

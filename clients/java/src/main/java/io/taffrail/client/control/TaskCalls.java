@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import io.taffrail.api.v1.ChangeTasksRequest;
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ControlQueueResponse;
+import io.taffrail.api.v1.ListTasksRequest;
+import io.taffrail.api.v1.ListTasksResponse;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.TaskAction;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.admin.TaskChange;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
+import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.UnaryCall;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** Admin calls about the single jobs of work queues, and about their deliveries. */
+public final class TaskCalls {
+    /** Number of jobs that one call may name. */
+    public static final int MAX_NAMED = 100;
+
+    private static final String STATE_PREFIX = "TASK_STATE_";
+
+    private final Connection connection;
+
+    TaskCalls(Connection connection) {
+        this.connection = connection;
+    }
+
+    /** Lists the first jobs with one of the states, or without any all that are unfinished. */
+    public CompletableFuture<List<Reply<TaskDescription>>> list(
+            String queue, Set<TaskState> states, int limit) {
+        if (limit < 1 || !TaskState.unfinished().containsAll(states)) {
+            return CompletableFuture.failedFuture(
+                    new IllegalArgumentException(
+                            "the limit must be at least 1, and the states among "
+                                    + TaskState.unfinished()));
+        }
+        ListTasksRequest.Builder request = ListTasksRequest.newBuilder().setQueue(queue);
+        states.forEach(
+                state ->
+                        request.addStates(
+                                io.taffrail.api.v1.TaskState.valueOf(STATE_PREFIX + state)));
+        return listFrom(request, limit, new ArrayList<>());
+    }
+
+    private CompletableFuture<List<Reply<TaskDescription>>> listFrom(
+            ListTasksRequest.Builder request, int limit, List<Reply<TaskDescription>> found) {
+        return ask(request.setPageSize(limit - found.size()))
+                .thenCompose(
+                        page -> {
+                            found.addAll(Reply.each(page.getTasksList(), TaskCalls::description));
+                            return page.getNextPageToken().isEmpty() || found.size() >= limit
+                                    ? CompletableFuture.completedFuture(found)
+                                    : listFrom(
+                                            request.setPageToken(page.getNextPageToken()),
+                                            limit,
+                                            found);
+                        });
+    }
+
+    public CompletableFuture<List<Reply<TaskDescription>>> describe(
+            String queue, List<TaskName> names) {
+        return ask(ListTasksRequest.newBuilder()
+                        .setQueue(queue)
+                        .addAllTasks(names.stream().map(TaskCalls::toProto).toList()))
+                .thenApply(page -> Reply.each(page.getTasksList(), TaskCalls::description));
+    }
+
+    private CompletableFuture<ListTasksResponse> ask(ListTasksRequest.Builder request) {
+        return UnaryCall.read(
+                connection,
+                QueueServiceGrpc.getListTasksMethod(),
+                request.build(),
+                "cannot show the jobs of queue '%s'".formatted(request.getQueue()));
+    }
+
+    /** Sends no change twice, because a repetition would report the state after the first. */
+    public CompletableFuture<List<Reply<TaskChange>>> change(
+            String queue, TaskAction action, List<TaskName> names, boolean validateOnly) {
+        return UnaryCall.ask(
+                        connection,
+                        QueueServiceGrpc.getChangeTasksMethod(),
+                        ChangeTasksRequest.newBuilder()
+                                .setQueue(queue)
+                                .setAction(action)
+                                .addAllTasks(names.stream().map(TaskCalls::toProto).toList())
+                                .setValidateOnly(validateOnly)
+                                .build(),
+                        validateOnly,
+                        "cannot change the jobs of queue '%s'".formatted(queue))
+                .thenApply(
+                        answer ->
+                                Reply.each(
+                                        answer.getResultsList(),
+                                        each ->
+                                                new TaskChange(
+                                                        name(each.getName()),
+                                                        state(each.getPreviousState()),
+                                                        each.getChanged(),
+                                                        each.getCause())));
+    }
+
+    CompletableFuture<TaskChange> change(String queue, TaskAction action, TaskName name) {
+        return change(queue, action, List.of(name), false)
+                .thenApply(results -> results.get(0).value());
+    }
+
+    public CompletableFuture<Reply<ControlQueueResponse>> control(
+            ControlQueueRequest.Builder request) {
+        return UnaryCall.read(
+                        connection,
+                        QueueServiceGrpc.getControlQueueMethod(),
+                        request.build(),
+                        "cannot pause, resume or limit queue '%s'".formatted(request.getQueue()))
+                .thenApply(answer -> new Reply<>(answer, answer));
+    }
+
+    private static io.taffrail.api.v1.TaskName toProto(TaskName name) {
+        return io.taffrail.api.v1.TaskName.newBuilder()
+                .setTopic(name.partition().topic())
+                .setPartition(name.partition().partition())
+                .setOffset(name.offset())
+                .build();
+    }
+
+    private static TaskName name(io.taffrail.api.v1.TaskName name) {
+        return new TaskName(
+                PartitionRef.of(name.getTopic(), name.getPartition()), name.getOffset());
+    }
+
+    private static TaskState state(io.taffrail.api.v1.TaskState state) {
+        return Stream.of(TaskState.values())
+                .filter(known -> state.name().equals(STATE_PREFIX + known))
+                .findAny()
+                .orElse(TaskState.UNKNOWN);
+    }
+
+    private static TaskDescription description(io.taffrail.api.v1.TaskDescription job) {
+        return new TaskDescription(
+                name(job.getName()),
+                state(job.getState()),
+                job.getAttempts(),
+                job.hasDueTimeMs()
+                        ? Optional.of(Instant.ofEpochMilli(job.getDueTimeMs()))
+                        : Optional.empty(),
+                job.getLastError(),
+                job.getWorker(),
+                job.hasLetter() ? Optional.of(name(job.getLetter())) : Optional.empty());
+    }
+}

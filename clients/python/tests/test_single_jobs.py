@@ -1,0 +1,59 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests of the calls about single jobs."""
+
+import asyncio
+import os
+import threading
+
+from consumer_case import NODE, ConsumerCase
+
+import taffrail
+import taffrail.aio
+from taffrail.v1 import queue_service_pb2 as wire
+
+
+class SingleJobsTest(ConsumerCase):
+    def setUp(self):
+        super().setUp()
+        self.queue = self.topic
+        self.judge.create_queue(self.queue, self.topic)
+
+    def test_a_job_is_named_by_the_result_of_send(self):
+        client, queue, stop, seen = self.judge, self.queue, threading.Event(), []
+        job = client.send(self.topic, "later", deliver_after="1h").result()
+        for unread in client.list_tasks(queue, "unread", limit=3):
+            self.assertTrue(client.cancel_task(queue, unread.name).changed)
+        self.assertTrue(client.describe_task(queue, job).HasField("due_time_ms"))
+        self.assertIn("no dead letter", client.redrive_task(queue, job).cause)
+        self.assertFalse(client.discard_task(queue, job).changed)
+        self.assertTrue(client.retry_task(queue, f"{self.topic}/0/3").changed)
+
+        def look(task):
+            seen.append((task.record.value, client.describe_task(queue, task.record).worker))
+            stop.set()
+
+        client.work(queue, look, stop=stop)
+        self.assertEqual(b"later", seen[0][0])
+        self.assertTrue(seen[0][1].endswith(f":{os.getpid()}"))
+        self.assertEqual(wire.TASK_STATE_FINISHED, client.describe_task(queue, job).state)
+
+    def test_a_queue_is_paused_and_limited(self):
+        async def control():
+            async with await taffrail.aio.connect(NODE) as client:
+                await client.pause_queue(self.queue)
+                await client.limit_queue(self.queue, 2.5)
+
+        asyncio.run(control())
+        found = self.judge.describe_queue(self.queue)
+        self.assertEqual((True, 2.5), (found.paused, found.rate_per_second))
+        self.judge.resume_queue(self.queue)
+        self.judge.limit_queue(self.queue, None)
+        found = self.judge.describe_queue(self.queue)
+        self.assertEqual((False, 0), (found.paused, found.rate_per_second))
+        self.assertRaisesRegex(ValueError, "per_second", self.judge.limit_queue, self.queue, 0)
+
+    def test_a_job_that_retention_would_delete_is_refused(self):
+        for _ in range(2):  # before and after the topic is known
+            with self.assertRaisesRegex(taffrail.TaffrailError, "raise its retention.ms"):
+                self.judge.send(self.topic, "late", deliver_after="8d")
+            self.judge.send(self.topic, "in time", deliver_after="6d").result()
