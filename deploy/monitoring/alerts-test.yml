@@ -324,6 +324,12 @@ tests:
         values: 1x4 0x9
       - series: taffrail_queue_oldest_due_age_seconds{instance="n1:9652", queue="mail"}
         values: 700x14
+      - series: taffrail_queue_workers{instance="n1:9652", queue="paused"}
+        values: 0x14
+      - series: taffrail_queue_oldest_due_age_seconds{instance="n1:9652", queue="paused"}
+        values: 700x14
+      - series: taffrail_queue_paused{instance="n1:9652", queue="paused"}
+        values: 1x14
     promql_expr_test:
       - expr: ALERTS{alertname="TaffrailQueueWithoutWorkers"}
         eval_time: 4m

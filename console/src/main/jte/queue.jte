@@ -5,6 +5,7 @@
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.pages.QueueState
+@import io.taffrail.console.values.QueueRate
 @import io.taffrail.console.web.Parameters
 @param Frame frame
 @param Parameters query
@@ -14,9 +15,16 @@
 @template.part.layout(frame = frame, title = id, content = @`
   <div class="title">
     <h1><a class="up" href="./queues">Queues</a>${id}</h1>
-    <div class="actions">@if(!frame.readOnly())<button class="primary" data-open="redrive">Redrive</button><button data-open="delete">Delete</button>@endif</div>
+    <div class="actions">
+      <a class="button" href="${link("/queue/jobs", "queue", id)}">Jobs</a>
+      @if(!frame.readOnly())
+        <span id="pause-button" hx-swap-oob="true"><button data-open="${queue.paused() ? "resume" : "pause"}">${queue.paused() ? "Resume" : "Pause"}</button></span>
+        <button data-open="limit">Limit rate</button><button class="primary" data-open="redrive">Redrive</button><button data-open="delete">Delete</button>
+      @endif
+    </div>
   </div>
   <div id="figures" hx-swap-oob="true">
+    @template.part.queuePause(queue = queue)
     @if(!queue.problem().isEmpty())<p class="note warn">${name(sentence(queue.problem()))}</p>@endif
     @if(QueueState.lacksWorker(queue))<p class="note warn">There are tasks to do, but no worker is connected. Start a worker for this queue, or check why its workers have stopped.</p>@endif
     @if(queue.expiredTotal() > 0)<p class="note warn">Up to ${count(queue.expiredTotal(), "record")} expired: deleted from the topic before a worker had finished.</p>@endif
@@ -31,6 +39,19 @@
       @template.part.stat(label = "Oldest", value = queue.oldestAge().map(known -> duration(known)).orElse(UNKNOWN))
     </dl>
   </div>
+  <section class="card">
+    <h2>Workers</h2>
+    <div class="scroll"><table id="workers" hx-swap-oob="true">
+      <thead><tr><th>Worker</th><th class="num">Held</th><th class="num">Slots</th><th class="num">Lost</th></tr></thead>
+      <tbody>
+        @for(QueueDescription.Worker each : queue.firstWorkers())
+          <tr><th scope="row">${name(each.name())}</th><td class="num">${count(each.held())}</td><td class="num">${count(each.maxTasks())}</td><td class="num">${count(each.lost())}</td></tr>
+        @else
+          <tr><td class="empty" colspan="4">None is connected.</td></tr>
+        @endfor
+      </tbody>
+    </table></div>
+  </section>
   <section class="card">
     <h2>Newest dead letters</h2>
     <div id="dead-letters" hx-get="${link("/queue/dead", "queue", id)}" hx-trigger="load, every 5s" hx-select=".content" hx-swap="innerHTML"><p class="muted">Reading…</p></div>
@@ -70,6 +91,16 @@
     @template.part.pager(frame = frame, query = query, paged = partitions)
   </section>
   @if(!frame.readOnly())
+    @template.part.dialog(frame = frame, id = "pause", title = "Pause the queue", action = link("/queue/pause", "queue", id), submit = "Pause queue", content = @`
+      <p class="muted">It delivers no more tasks. Running ones continue, and producers can go on. Retention does not pause.</p>
+    `)
+    @template.part.dialog(frame = frame, id = "resume", title = "Resume the queue", action = link("/queue/resume", "queue", id), submit = "Resume queue", content = @`
+      <p class="muted">It delivers tasks again.</p>
+    `)
+    @template.part.dialog(frame = frame, id = "limit", title = "Limit the rate", action = link("/queue/limit", "queue", id), submit = "Set limit", content = @`
+      <label>Tasks for all workers together<input name="rate" required spellcheck="false" value="${QueueRate.text(queue.ratePerSecond())}"></label>
+      <p class="muted">For example 100/s, 5/m or unlimited. Retries count too.</p>
+    `)
     @template.part.dialog(frame = frame, id = "redrive", title = "Redrive the dead letters", action = link("/queue/redrive", "queue", id), submit = "Redrive all", content = @`
       <p class="muted">All present dead letters become tasks again, with new attempts. They lose their place in the order of their keys.</p>
     `)

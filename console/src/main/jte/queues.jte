@@ -4,6 +4,7 @@
 @import io.taffrail.console.pages.Frame
 @import io.taffrail.console.pages.Paged
 @import io.taffrail.console.pages.QueueState
+@import io.taffrail.console.values.QueueRate
 @import io.taffrail.console.web.Parameters
 @import java.util.OptionalLong
 @param Frame frame
@@ -26,7 +27,7 @@
       <tbody>
         @for(QueueDescription queue : queues.items())
           <tr>
-            <th scope="row"><a href="${link("/queue", "queue", queue.queue())}">${queue.queue()}</a>@if(!queue.problem().isEmpty()) <span class="badge warn">held up</span>@endif</th>
+            <th scope="row"><a href="${link("/queue", "queue", queue.queue())}">${queue.queue()}</a>@if(queue.paused()) <span class="badge">paused</span>@endif@if(queue.ratePerSecond() > 0) <span class="badge">max ${QueueRate.text(queue.ratePerSecond())}</span>@endif@if(!queue.problem().isEmpty()) <span class="badge warn">held up</span>@endif</th>
             <td><a href="${link("/records", "topic", queue.settings().topic())}">${queue.settings().topic()}</a></td>
             <td class="num">@if(QueueState.lacksWorker(queue))<span class="badge warn" title="There are tasks to do, but no worker is connected">no worker</span>@else${count(queue.workers())}@endif</td>
             <td class="num">${count(queue.unread(), queue.unreadExact())}</td><td class="num">${count(queue.waiting())}</td>

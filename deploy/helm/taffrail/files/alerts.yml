@@ -285,6 +285,7 @@ groups:
         expr: >-
           max without (instance, pod) (taffrail_queue_oldest_due_age_seconds) > 600
           and max without (instance, pod) (taffrail_queue_workers) == 0
+          unless max without (instance, pod) (taffrail_queue_paused) == 1
         for: 5m
         labels:
           severity: warning

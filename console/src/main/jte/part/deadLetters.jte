@@ -2,6 +2,7 @@
 @import static io.taffrail.console.pages.Format.*
 @import io.taffrail.console.records.DeadLetterRow
 @import java.util.List
+@param String queue
 @param String topic
 @param List<DeadLetterRow> rows
 <div class="content scroll"><table>
@@ -10,7 +11,7 @@
     @for(DeadLetterRow row : rows)
       <tr>
         <th scope="row"><a href="${link("/records", "topic", topic, "partition", 0, "from", "offset", "offset", row.offset())}">${time(row.timestampMs())}</a></th>
-        <td>${row.origin()}</td><td class="num">${row.attempts()}</td><td class="wrap">${row.error()}</td>
+        <td><a href="${link("/queue/job", "queue", queue, "job", topic + "/0/" + row.offset())}">${row.origin().isEmpty() ? "unknown" : row.origin()}</a></td><td class="num">${row.attempts()}</td><td class="wrap">${row.error()}</td>
         <td class="wrap">@template.part.preview(payload = row.key())</td><td class="wrap">@template.part.preview(payload = row.value())</td>
       </tr>
     @else

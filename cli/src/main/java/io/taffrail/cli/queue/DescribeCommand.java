@@ -54,21 +54,15 @@ final class DescribeCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), described);
         } else {
             QueueTables.write(described.value(), streams.out());
-            described.value().partitions().forEach(this::pointToDeadLetters);
+            if (described.value().partitions().stream().anyMatch(DescribeCommand::hasDeadLetters)) {
+                streams.err()
+                        .println(
+                                "to see the dead letters: taffrail queue tasks QUEUE --state dead");
+            }
         }
     }
 
-    /** The dead-letter topic also keeps the letters that a redrive has run again. */
-    private void pointToDeadLetters(QueueDescription.Partition dead) {
-        long first = dead.redriveOffset().orElse(Long.MAX_VALUE);
-        if (first < dead.endOffset().orElse(0)) {
-            streams.err()
-                    .println(
-                            "to see the current dead letters: taffrail consume %s -p %s --from %s --until-end -o json --text-headers"
-                                    .formatted(
-                                            dead.partition().topic(),
-                                            dead.partition().partition(),
-                                            first));
-        }
+    private static boolean hasDeadLetters(QueueDescription.Partition dead) {
+        return dead.redriveOffset().orElse(Long.MAX_VALUE) < dead.endOffset().orElse(0);
     }
 }

@@ -18,6 +18,13 @@ public final class QueueCommand {
                 new ListCommand(streams, connection),
                 new DescribeCommand(streams, connection),
                 new AlterCommand(streams, connection),
+                new ControlCommand.Pause(streams, connection),
+                new ControlCommand.Resume(streams, connection),
+                new ControlCommand.Limit(streams, connection),
+                new TasksCommand(streams, connection),
+                new JobCommand.Cancel(streams, connection),
+                new JobCommand.Retry(streams, connection),
+                new JobCommand.Discard(streams, connection),
                 new RedriveCommand(streams, connection),
                 new ResetCommand(streams, connection),
                 new DeleteCommand(streams, connection));

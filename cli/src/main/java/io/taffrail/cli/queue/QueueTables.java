@@ -7,12 +7,15 @@ import io.taffrail.cli.Table;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.client.control.QueueCalls;
 import io.taffrail.client.control.Reply;
+import io.taffrail.console.values.QueueRate;
 import io.taffrail.console.values.QueueSetting;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
+import java.util.Locale;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
@@ -27,6 +30,7 @@ final class QueueTables {
                 new Table(
                         "QUEUE",
                         "TOPIC",
+                        "STATE",
                         "WORKERS",
                         "UNREAD",
                         "WAITING",
@@ -38,12 +42,14 @@ final class QueueTables {
                         "OLDEST DUE",
                         "DYING",
                         "EXPIRED DEAD",
+                        "CANCELLED",
                         "PROBLEM");
-        table.omitIfEmpty("DYING", "EXPIRED DEAD", "PROBLEM");
+        table.omitIfEmpty("STATE", "DYING", "EXPIRED DEAD", "CANCELLED", "PROBLEM");
         for (QueueDescription queue : queues) {
             table.row(
                     queue.queue(),
                     queue.settings().topic(),
+                    state(queue),
                     queue.workers(),
                     cell(queue.unread(), queue.unreadExact()),
                     queue.waiting(),
@@ -55,6 +61,7 @@ final class QueueTables {
                     queue.oldestDueAge().map(Table::time).orElse(UNKNOWN),
                     unlessZero(queue.dying()),
                     unlessZero(queue.deadLettersExpiredTotal()),
+                    unlessZero(queue.cancelledTotal()),
                     queue.problem());
         }
         return table;
@@ -79,6 +86,30 @@ final class QueueTables {
                                         cell(each.endOffset(), true),
                                         each.open()));
         partitions.writeTo(out);
+        if (!queue.firstWorkers().isEmpty()) {
+            out.write('\n');
+            Table workers = new Table("WORKER", "HELD", "MAX TASKS", "LOST");
+            workers.omitIfEmpty("LOST");
+            queue.firstWorkers()
+                    .forEach(
+                            each ->
+                                    workers.row(
+                                            each.name(),
+                                            each.held(),
+                                            each.maxTasks(),
+                                            unlessZero(each.lost())));
+            workers.writeTo(out);
+        }
+    }
+
+    private static String state(QueueDescription queue) {
+        String limit =
+                queue.ratePerSecond() == 0 ? "" : "max " + QueueRate.text(queue.ratePerSecond());
+        return queue.paused() ? ("paused " + limit).strip() : limit;
+    }
+
+    static String word(TaskState state) {
+        return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
     static void write(Reply<QueueCalls.Stored> stored, OutputOption output, Streams streams)

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
+import io.taffrail.api.v1.TaskAction;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.Table;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.control.QueueCalls.Redriven;
 import io.taffrail.client.control.Reply;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -33,6 +36,13 @@ final class RedriveCommand implements Callable<Integer> {
     @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
     private String queue;
 
+    @Option(
+            names = "--task",
+            paramLabel = "JOB",
+            converter = JobName.class,
+            description = "Run only this dead letter, at once. Can be repeated. " + JobName.FORM)
+    private List<TaskName> jobs = List.of();
+
     @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
     private boolean dryRun;
 
@@ -43,6 +53,10 @@ final class RedriveCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (!jobs.isEmpty()) {
+            return new JobCommand.Change(queue, TaskAction.TASK_ACTION_REDRIVE, jobs, dryRun)
+                    .make(connection, output, streams);
+        }
         Reply<Redriven> letters = connection.ask(admin -> admin.queues().redrive(queue, dryRun));
         if (output.json()) {
             ProtoJson.print(streams.out(), letters);

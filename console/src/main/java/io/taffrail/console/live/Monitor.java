@@ -14,6 +14,9 @@ import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QuorumDescription;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TransactionListing;
@@ -23,6 +26,7 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -171,6 +175,15 @@ public final class Monitor {
 
     public Reading<QueueDescription> queue(String name) {
         return reading("queue", name, () -> admin.describeQueue(name));
+    }
+
+    public Reading<List<TaskDescription>> jobs(String queue, Set<TaskState> states, int limit) {
+        return reading(
+                "jobs", List.of(queue, states, limit), () -> admin.listTasks(queue, states, limit));
+    }
+
+    public Reading<TaskDescription> job(String queue, TaskName name) {
+        return reading("job", List.of(queue, name), () -> admin.describeTask(queue, name));
     }
 
     public Reading<Caller> caller() {

@@ -2,20 +2,28 @@
 package io.taffrail.console.pages;
 
 import io.taffrail.client.ConsumerSettings;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.QueueDescription;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.console.live.Reading;
 import io.taffrail.console.records.DeadLetterRow;
 import io.taffrail.console.records.Range;
 import io.taffrail.console.records.RangeReader;
 import io.taffrail.console.values.Decoder;
 import io.taffrail.console.values.Form;
+import io.taffrail.console.values.QueueRate;
 import io.taffrail.console.web.Refusal;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
 
 /** Pages and forms of work queues. */
 final class QueuePages {
@@ -63,7 +71,46 @@ final class QueuePages {
                     newest(queue).stream().toList(),
                     record -> rows.add(0, DeadLetterRow.of(record, values)));
         }
-        visit.render("part/deadLetters", "topic", topic, "rows", rows);
+        visit.render(
+                "part/deadLetters",
+                "queue",
+                queue.queue(),
+                "topic",
+                topic,
+                "rows",
+                stillDead(visit, queue, rows));
+    }
+
+    /**
+     * Leaves out the letters that were discarded, or redriven singly. Below feature level 5, there
+     * are none.
+     */
+    private static List<DeadLetterRow> stillDead(
+            Visit visit, QueueDescription queue, List<DeadLetterRow> rows) {
+        PartitionRef partition = PartitionRef.of(queue.settings().deadTopic(), 0);
+        try {
+            List<TaskDescription> jobs =
+                    TaffrailClient.await(
+                            visit.admin()
+                                    .describeTasks(
+                                            queue.queue(),
+                                            rows.stream()
+                                                    .map(
+                                                            row ->
+                                                                    new TaskName(
+                                                                            partition,
+                                                                            row.offset()))
+                                                    .toList()));
+            return IntStream.range(0, rows.size())
+                    .filter(i -> jobs.get(i).state() == TaskState.DEAD)
+                    .mapToObj(rows::get)
+                    .toList();
+        } catch (TaffrailException e) {
+            if (Reading.isOutage(e)) {
+                throw e;
+            }
+            return rows;
+        }
     }
 
     /** Returns the end of the dead topic's first partition, to which the broker appends. */
@@ -113,8 +160,34 @@ final class QueuePages {
     }
 
     static void redrive(Visit visit) throws IOException {
+        change(visit, visit.admin()::redriveQueue);
+    }
+
+    static void pause(Visit visit) throws IOException {
+        change(visit, visit.admin()::pauseQueue);
+    }
+
+    static void resume(Visit visit) throws IOException {
+        change(visit, visit.admin()::resumeQueue);
+    }
+
+    static void limit(Visit visit) throws IOException {
+        double perSecond = rate(visit.exchange().form().text("rate"));
+        change(visit, queue -> visit.admin().limitQueue(queue, perSecond));
+    }
+
+    private static double rate(String text) {
+        try {
+            return QueueRate.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw Refusal.invalid(Format.sentence(e.getMessage()));
+        }
+    }
+
+    private static void change(Visit visit, Function<String, CompletableFuture<?>> call)
+            throws IOException {
         String queue = visit.query().required("queue");
-        TaffrailClient.await(visit.admin().redriveQueue(queue));
+        TaffrailClient.await(call.apply(queue));
         visit.changed(Format.link("/queue", "queue", queue));
     }
 

@@ -12,7 +12,7 @@ public final class QueueState {
      * TaffrailQueueWithoutWorkers uses the same figures, but waits for 15 minutes.
      */
     public static boolean lacksWorker(QueueDescription queue) {
-        if (queue.workers() > 0) {
+        if (queue.workers() > 0 || queue.paused()) {
             return false;
         }
         // The counts decide only if the age is unknown, because unread records may not be due yet.

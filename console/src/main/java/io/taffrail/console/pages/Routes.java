@@ -53,6 +53,8 @@ public final class Routes implements Site.Pages {
         pages.put("/queues", QueuePages::list);
         pages.put("/queue", QueuePages::one);
         pages.put("/queue/dead", QueuePages::deadLetters);
+        pages.put("/queue/jobs", JobPages::list);
+        pages.put("/queue/job", JobPages::one);
         pages.put("/access", AccessPage::show);
         changes.put("/topics/create", TopicForms::create);
         changes.put("/topic/alter", TopicForms::alter);
@@ -64,6 +66,10 @@ public final class Routes implements Site.Pages {
         changes.put("/group/delete", GroupPages::delete);
         changes.put("/queues/create", QueuePages::create);
         changes.put("/queue/redrive", QueuePages::redrive);
+        changes.put("/queue/pause", QueuePages::pause);
+        changes.put("/queue/resume", QueuePages::resume);
+        changes.put("/queue/limit", QueuePages::limit);
+        changes.put("/queue/job/change", JobPages::change);
         changes.put("/queue/delete", QueuePages::delete);
     }
 

@@ -39,7 +39,11 @@ class QueuePagesTest {
                 0,
                 dueAge,
                 true,
-                true);
+                true,
+                false,
+                0,
+                0,
+                List.of());
     }
 
     private static String render(String page, QueueDescription queue, boolean readOnly) {
@@ -82,6 +86,41 @@ class QueuePagesTest {
                 List.of(queue(1, 107, DUE), queue(0, 0, NOT_DUE), queue(0, 107, NOT_DUE))) {
             assertThat(bothPages(queue)).noneMatch(page -> page.contains("no worker"));
         }
+    }
+
+    @Test
+    void aPausedQueueIsShownAsPausedAndLacksNoWorker() {
+        QueueDescription paused =
+                new QueueDescription(
+                        "mail",
+                        QueueSettings.of("orders"),
+                        0,
+                        OptionalLong.of(5),
+                        0,
+                        0,
+                        0,
+                        0,
+                        OptionalLong.of(0),
+                        0,
+                        0,
+                        DUE,
+                        "",
+                        List.of(),
+                        0,
+                        DUE,
+                        true,
+                        true,
+                        true,
+                        5 / 60.0,
+                        0,
+                        List.of());
+
+        assertThat(bothPages(paused))
+                .allSatisfy(
+                        page ->
+                                assertThat(page)
+                                        .contains("paused", "5/m")
+                                        .doesNotContain("no worker"));
     }
 
     @Test

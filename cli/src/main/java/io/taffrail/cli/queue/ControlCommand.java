@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ControlQueueResponse;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.EachName;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.control.Reply;
+import io.taffrail.console.values.QueueRate;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** {@code taffrail queue pause}, {@code resume} and {@code limit}. */
+abstract class ControlCommand implements Callable<Integer> {
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(
+            paramLabel = "QUEUE",
+            arity = "1..*",
+            converter = GroupName.class,
+            description = "One or more queues.")
+    private List<String> queues;
+
+    private ControlCommand(Streams streams, Connection connection) {
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    abstract ControlQueueRequest.Builder request();
+
+    @Command(
+            name = "pause",
+            description = {
+                "Let a work queue deliver no tasks until it is resumed.",
+                "Running tasks continue, workers stay connected, and producers can go on. Retention does not pause."
+            })
+    static final class Pause extends ControlCommand {
+        Pause(Streams streams, Connection connection) {
+            super(streams, connection);
+        }
+
+        @Override
+        ControlQueueRequest.Builder request() {
+            return ControlQueueRequest.newBuilder().setPaused(true);
+        }
+    }
+
+    @Command(name = "resume", description = "End the pause of a work queue.")
+    static final class Resume extends ControlCommand {
+        Resume(Streams streams, Connection connection) {
+            super(streams, connection);
+        }
+
+        @Override
+        ControlQueueRequest.Builder request() {
+            return ControlQueueRequest.newBuilder().setPaused(false);
+        }
+    }
+
+    @Command(
+            name = "limit",
+            description = {
+                "Limit the rate at which a work queue delivers tasks to all its workers together.",
+                "Retries count too. After a quiet time, the tasks of one second can come at once."
+            })
+    static final class Limit extends ControlCommand {
+        @Option(
+                names = "--rate",
+                required = true,
+                paramLabel = "RATE",
+                converter = Rate.class,
+                description =
+                        "Tasks in a second, minute, hour or day, such as 100/s or 5/m, or unlimited.")
+        private Double perSecond;
+
+        Limit(Streams streams, Connection connection) {
+            super(streams, connection);
+        }
+
+        @Override
+        ControlQueueRequest.Builder request() {
+            return ControlQueueRequest.newBuilder().setRatePerSecond(perSecond);
+        }
+    }
+
+    /** Converter for a rate. */
+    static final class Rate implements ITypeConverter<Double> {
+        @Override
+        public Double convert(String text) {
+            try {
+                return QueueRate.parse(text);
+            } catch (IllegalArgumentException e) {
+                throw new TypeConversionException(e.getMessage());
+            }
+        }
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        EachName.run(streams, queues, this::control);
+        return ExitCode.OK;
+    }
+
+    private void control(String queue) throws IOException {
+        Reply<ControlQueueResponse> after =
+                connection.ask(admin -> admin.tasks().control(request().setQueue(queue)));
+        if (output.json()) {
+            ProtoJson.print(streams.out(), after);
+        }
+        double rate = after.value().getRatePerSecond();
+        streams.err()
+                .println(
+                        "queue '%s' is %s%s"
+                                .formatted(
+                                        queue,
+                                        after.value().getPaused() ? "paused" : "running",
+                                        rate == 0
+                                                ? ""
+                                                : ", with a limit of " + QueueRate.text(rate)));
+    }
+}

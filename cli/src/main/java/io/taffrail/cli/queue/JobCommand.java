@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import com.google.common.collect.Lists;
+import io.taffrail.api.v1.TaskAction;
+import io.taffrail.cli.Connection;
+import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.Streams;
+import io.taffrail.cli.Table;
+import io.taffrail.cli.group.GroupName;
+import io.taffrail.cli.json.ProtoJson;
+import io.taffrail.client.admin.TaskChange;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
+import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.TaskCalls;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code taffrail queue cancel}, {@code retry} and {@code discard}. */
+abstract class JobCommand implements Callable<Integer> {
+    static final String EXIT_CODE =
+            "The exit code is 1 if a job stays unchanged, because it is in another state.";
+
+    private final TaskAction action;
+    private final Streams streams;
+    private final Connection connection;
+
+    @Mixin private OutputOption output;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "QUEUE",
+            converter = GroupName.class,
+            description = "The queue.")
+    private String queue;
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "JOB",
+            converter = JobName.class,
+            description = "One or more jobs. " + JobName.FORM)
+    private List<TaskName> jobs;
+
+    @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
+    private boolean dryRun;
+
+    private JobCommand(TaskAction action, Streams streams, Connection connection) {
+        this.action = action;
+        this.streams = streams;
+        this.connection = connection;
+    }
+
+    @Command(
+            name = "cancel",
+            description = {
+                "End unfinished jobs of a work queue. If a worker holds one, it is told, and may still finish it.",
+                EXIT_CODE
+            })
+    static final class Cancel extends JobCommand {
+        Cancel(Streams streams, Connection connection) {
+            super(TaskAction.TASK_ACTION_CANCEL, streams, connection);
+        }
+    }
+
+    @Command(
+            name = "retry",
+            description = {"Run jobs now that wait for their due time or for a retry.", EXIT_CODE})
+    static final class Retry extends JobCommand {
+        Retry(Streams streams, Connection connection) {
+            super(TaskAction.TASK_ACTION_RETRY, streams, connection);
+        }
+    }
+
+    @Command(
+            name = "discard",
+            description = {
+                "End the dead letters of jobs, so that no redrive runs them. Their records stay in the dead-letter topic.",
+                EXIT_CODE
+            })
+    static final class Discard extends JobCommand {
+        Discard(Streams streams, Connection connection) {
+            super(TaskAction.TASK_ACTION_DISCARD, streams, connection);
+        }
+    }
+
+    @Override
+    public Integer call() throws IOException {
+        return new Change(queue, action, jobs, dryRun).make(connection, output, streams);
+    }
+
+    /** Action on some jobs. */
+    record Change(String queue, TaskAction action, List<TaskName> jobs, boolean dryRun) {
+        /** Prints the results, also those before a failure. Returns the exit code. */
+        int make(Connection connection, OutputOption output, Streams streams) throws IOException {
+            List<Reply<TaskChange>> results = new ArrayList<>();
+            try {
+                for (List<TaskName> some :
+                        Lists.partition(jobs.stream().distinct().toList(), TaskCalls.MAX_NAMED)) {
+                    results.addAll(
+                            connection.ask(
+                                    admin -> admin.tasks().change(queue, action, some, dryRun)));
+                }
+            } finally {
+                if (output.json()) {
+                    ProtoJson.print(streams.out(), results);
+                } else if (!results.isEmpty()) {
+                    table(Reply.values(results)).writeTo(streams.out());
+                }
+            }
+            if (dryRun) {
+                streams.err().println("dry run: nothing was changed");
+            }
+            return results.stream().allMatch(result -> result.value().changed())
+                    ? ExitCode.OK
+                    : ExitCode.SOFTWARE;
+        }
+
+        private Table table(List<TaskChange> results) {
+            String done =
+                    switch (action) {
+                        case TASK_ACTION_CANCEL -> "cancelled";
+                        case TASK_ACTION_DISCARD -> "discarded";
+                        default -> "due now";
+                    };
+            Table table = new Table("JOB", "WAS", "RESULT");
+            for (TaskChange each : results) {
+                table.row(
+                        each.name(),
+                        QueueTables.word(each.previousState()),
+                        !each.changed()
+                                ? "unchanged: " + each.cause()
+                                : each.previousState() == TaskState.HELD
+                                        ? done + ", but its worker may still finish it"
+                                        : done);
+            }
+            return table;
+        }
+    }
+}

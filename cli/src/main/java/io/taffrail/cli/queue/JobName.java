@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.cli.queue;
+
+import io.taffrail.client.admin.TaskName;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** Converter for the name of a job. */
+final class JobName implements ITypeConverter<TaskName> {
+    static final String FORM = "A job is TOPIC/PARTITION/OFFSET, such as emails/0/42.";
+
+    @Override
+    public TaskName convert(String text) {
+        try {
+            return TaskName.parse(text);
+        } catch (IllegalArgumentException e) {
+            throw new TypeConversionException(e.getMessage());
+        }
+    }
+}

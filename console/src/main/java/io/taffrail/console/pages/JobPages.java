@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.console.pages;
+
+import io.taffrail.client.Admin;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.TaskChange;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
+import io.taffrail.console.web.Refusal;
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** Pages and forms of the single jobs of a work queue. */
+final class JobPages {
+    private static final int ROWS = 100;
+
+    private JobPages() {}
+
+    static void list(Visit visit) throws IOException {
+        String queue = visit.query().required("queue");
+        String state =
+                visit.query()
+                        .choice(
+                                "state", "all", "unread", "delayed", "waiting", "held", "dying",
+                                "dead");
+        Set<TaskState> states =
+                state.equals("all")
+                        ? Set.of()
+                        : Set.of(TaskState.valueOf(state.toUpperCase(Locale.ROOT)));
+        List<TaskDescription> jobs =
+                visit.need(visit.monitor().jobs(queue, states, ROWS + 1), Visit.USUAL);
+        visit.render(
+                "jobs",
+                "queue",
+                visit.need(visit.monitor().queue(queue), Visit.USUAL),
+                "state",
+                state,
+                "jobs",
+                jobs.subList(0, Math.min(ROWS, jobs.size())),
+                "hasMore",
+                jobs.size() > ROWS);
+    }
+
+    static void one(Visit visit) throws IOException {
+        String queue = visit.query().required("queue");
+        visit.render(
+                "job",
+                "queue",
+                visit.need(visit.monitor().queue(queue), Visit.USUAL),
+                "job",
+                visit.need(visit.monitor().job(queue, nameIn(visit)), Visit.USUAL));
+    }
+
+    static void change(Visit visit) throws IOException {
+        String queue = visit.query().required("queue");
+        TaskName job = nameIn(visit);
+        Admin admin = visit.admin();
+        TaskChange result =
+                TaffrailClient.await(
+                        switch (visit.query().required("action")) {
+                            case "cancel" -> admin.cancelTask(queue, job);
+                            case "retry" -> admin.retryTask(queue, job);
+                            case "redrive" -> admin.redriveTask(queue, job);
+                            case "discard" -> admin.discardTask(queue, job);
+                            default ->
+                                    throw Refusal.invalid(
+                                            "The action must be cancel, retry, redrive or discard.");
+                        });
+        if (!result.changed()) {
+            throw new Refusal(409, "Nothing was changed. " + Format.sentence(result.cause()));
+        }
+        visit.changed(Format.link("/queue/job", "queue", queue, "job", job));
+    }
+
+    private static TaskName nameIn(Visit visit) {
+        try {
+            return TaskName.parse(visit.query().text("job"));
+        } catch (IllegalArgumentException e) {
+            throw Refusal.invalid(Format.sentence(e.getMessage()));
+        }
+    }
+}

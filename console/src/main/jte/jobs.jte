@@ -1,0 +1,50 @@
+<%-- SPDX-License-Identifier: Apache-2.0 --%>
+@import static io.taffrail.console.pages.Format.*
+@import io.taffrail.client.admin.QueueDescription
+@import io.taffrail.client.admin.TaskDescription
+@import io.taffrail.client.admin.TaskState
+@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.web.Parameters
+@import java.util.List
+@param Frame frame
+@param Parameters query
+@param QueueDescription queue
+@param String state
+@param List<TaskDescription> jobs
+@param boolean hasMore
+!{String id = queue.queue();}
+@template.part.layout(frame = frame, title = "Jobs of " + id, content = @`
+  <div class="title"><h1><a class="up" href="${link("/queue", "queue", id)}">${id}</a>Jobs</h1></div>
+  <form class="toolbar" action="./queue/job" role="search">
+    <input type="hidden" name="queue" value="${id}">
+    <label class="grow">Job, in any state<input name="job" required spellcheck="false" autocomplete="off" placeholder="${queue.settings().topic()}/0/42"></label>
+    <button>Show</button>
+  </form>
+  <div id="pause" hx-swap-oob="true">@template.part.queuePause(queue = queue)</div>
+  <nav class="tabs" aria-label="States">
+    @template.part.tab(href = link("/queue/jobs", "queue", id), label = "Unfinished", current = state.equals("all"))
+    @for(TaskState each : TaskState.unfinished())
+      @template.part.tab(href = link("/queue/jobs", "queue", id, "state", word(each)), label = each.name().charAt(0) + word(each).substring(1), current = state.equals(word(each)))
+    @endfor
+  </nav>
+  <section class="card">
+    <div class="scroll"><table id="jobs" hx-swap-oob="true">
+      <thead><tr><th>Job</th><th>State</th><th class="num">Attempts</th><th>Due (UTC)</th><th>Worker</th><th>Last error</th></tr></thead>
+      <tbody>
+        @for(TaskDescription job : jobs)
+          <tr>
+            <th scope="row"><a href="${link("/queue/job", "queue", id, "job", job.letter().orElse(job.name()))}">${job.name().toString()}</a></th>
+            <td>@template.part.jobState(state = job.state())</td>
+            <td class="num">${count(job.attempts())}</td>
+            <td>${job.due().map(due -> time(due)).orElse(UNKNOWN)}</td>
+            <td>${job.worker().isEmpty() ? UNKNOWN : name(job.worker())}</td>
+            <td class="wrap">${name(job.lastError())}</td>
+          </tr>
+        @else
+          <tr><td class="empty" colspan="6">${state.equals("all") ? "All jobs are finished." : "No job is " + state + "."}</td></tr>
+        @endfor
+        @if(hasMore)<tr><td class="empty" colspan="6">These are the first ${count(jobs.size())}. <code>taffrail queue tasks</code> lists more.</td></tr>@endif
+      </tbody>
+    </table></div>
+  </section>
+`)
