@@ -243,6 +243,10 @@ final class Bench implements AutoCloseable {
                 Jvm.cpuSeconds(ProcessHandle.current()));
     }
 
+    List<Long> nodePids() {
+        return nodes.stream().map(Process::pid).toList();
+    }
+
     int nodeCount() {
         return nodes.size();
     }

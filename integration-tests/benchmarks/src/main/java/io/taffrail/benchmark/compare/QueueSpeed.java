@@ -40,7 +40,8 @@ public final class QueueSpeed implements Callable<Integer> {
         STUCK,
         BUSY,
         WORKER_KILL,
-        COORDINATOR_KILL
+        COORDINATOR_KILL,
+        SCHEDULED
     }
 
     @Spec private CommandSpec spec;
@@ -127,6 +128,7 @@ public final class QueueSpeed implements Callable<Integer> {
                     report.atLeast(
                             "rate beside stuck tasks / usual rate", stuckRatios(rounds), 0.8, 0.95);
             case BUSY -> report.atLeast("busy workers, %", repeat(troubles::busyPercent), 90, 97);
+            case SCHEDULED -> new ScheduledJobs(taffrail, report).run(rounds);
             case WORKER_KILL ->
                     report.atMost(
                             "task of a killed worker runs again, s",

@@ -6,7 +6,6 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.Task;
-import io.taffrail.client.admin.QueueSettings;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -162,14 +161,21 @@ record QueueTroubles(TaffrailQueues product) {
     }
 
     /**
-     * Returns the longest time without a new task after SIGKILL of a coordinator with 100,000 open
-     * tasks.
+     * Returns the longest time without a new task after SIGKILL of a coordinator with 100,000
+     * delayed jobs.
      */
     double secondsAfterCoordinatorKill() throws Exception {
         int open = 100_000;
         String queue = product.create(QueueProduct.load(true));
-        product.client().admin().alterQueue(queue, QueueSettings.of(queue).withMaxOpen(open)).get();
+
         send(queue, open, Duration.ofHours(1));
+        double seconds = secondsAfterCoordinatorKill(queue);
+        product.delete(queue);
+        return seconds;
+    }
+
+    /** Does the same in a queue that has its delayed jobs. */
+    double secondsAfterCoordinatorKill(String queue) throws Exception {
         send(queue, 20_000, Duration.ZERO);
         AtomicLong lastNanos = new AtomicLong();
         LongAccumulator longestNanos = new LongAccumulator(Math::max, 0);
@@ -182,9 +188,7 @@ record QueueTroubles(TaffrailQueues product) {
                     longestNanos.accumulate(nowNanos - lastNanos.getAndSet(nowNanos));
                     TimeUnit.MILLISECONDS.sleep(20);
                 });
-        Bench.await(
-                "the tasks are open",
-                () -> product.client().admin().describeQueue(queue).get().delayed() == open);
+        Bench.await("the workers have tasks", () -> lastNanos.get() != 0);
         TimeUnit.SECONDS.sleep(2);
         int coordinator = product.bench().client().coordinator(queue);
         longestNanos.reset();
@@ -194,7 +198,6 @@ record QueueTroubles(TaffrailQueues product) {
         double seconds = longestNanos.get() / 1e9;
         crew.stop();
         product.bench().restart(coordinator);
-        product.delete(queue);
         Bench.await(
                 "the cluster is healthy",
                 () -> product.client().admin().describeHealth().get().healthy());

@@ -112,9 +112,13 @@ final class TaffrailQueues implements QueueProduct {
             return new StubWorker(brokers.get(workers++ % brokers.size()), name, maxTasks);
         }
 
+        void closeWriter() {
+            writer.close();
+        }
+
         @Override
         public void delete() throws Exception {
-            writer.close();
+            closeWriter();
             TaffrailQueues.this.delete(name);
         }
     }

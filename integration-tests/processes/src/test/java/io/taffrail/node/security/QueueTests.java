@@ -2,6 +2,7 @@
 package io.taffrail.node.security;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Stopwatch;
 import io.grpc.Channel;
@@ -9,14 +10,17 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.WorkRequest;
+import io.taffrail.client.Admin;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskName;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.queues.WorkCall;
 import java.time.Duration;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests of permissions, quotas and the audit log for work queues. */
@@ -94,6 +98,28 @@ abstract class QueueTests {
         assertThat(node.client(node.token("viewer")).admin().listQueues().join())
                 .extracting(QueueDescription::queue)
                 .containsExactly("shown");
+    }
+
+    @Test
+    void jobsAreShownOnlyToAReaderOfTheTopicAndTheirChangesAreAudited() throws Exception {
+        Calls.append(create("letters"), "letters", 1);
+        TaskName job = TaskName.parse("letters/0/0");
+        node.allow("token:clerk describe group:letters");
+        Admin clerk = node.client(node.token("clerk")).admin();
+        assertThatThrownBy(() -> clerk.describeTask("letters", job).join())
+                .hasMessageContaining("read topic:letters");
+
+        node.allow("token:clerk read topic:letters");
+        assertThat(clerk.listTasks("letters", Set.of(), 5).join()).hasSize(1);
+        assertThatThrownBy(() -> clerk.cancelTask("letters", job).join())
+                .hasMessageContaining("alter group:letters");
+
+        assertThat(node.admin().cancelTask("letters", job).join().changed()).isTrue();
+        node.admin().pauseQueue("letters").join();
+        assertThat(Calls.audited(node, "QueueService/ChangeTasks", "TASK_ACTION_CANCEL").toString())
+                .contains("letters");
+        assertThat(Calls.audited(node, "QueueService/ControlQueue", "letters").toString())
+                .contains("paused");
     }
 
     @Test

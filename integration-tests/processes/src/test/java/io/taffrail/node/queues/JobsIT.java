@@ -1,0 +1,318 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.node.queues;
+
+import static io.taffrail.client.TaffrailClient.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.taffrail.api.v1.ListTasksRequest;
+import io.taffrail.api.v1.ListTasksResponse;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.Task;
+import io.taffrail.api.v1.TaskRejection;
+import io.taffrail.api.v1.TaskRetry;
+import io.taffrail.api.v1.WorkRequest;
+import io.taffrail.client.Admin;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TransactionSettings;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskDescription;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
+import io.taffrail.node.NodeProcess;
+import io.taffrail.node.SharedNode;
+import io.taffrail.node.Taffrail;
+import io.taffrail.node.load.NodeChannel;
+import io.taffrail.workload.Deadline;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Single jobs, pauses and limits on a real node. Each test has a topic and a queue with its own
+ * name.
+ */
+@Tag("processes")
+@ExtendWith(SharedNode.class)
+class JobsIT {
+    @TempDir private Path folder;
+    private NodeProcess process;
+    private NodeChannel node;
+    private TaffrailClient client;
+    private Admin admin;
+    private Producer producer;
+    private String name;
+
+    @BeforeEach
+    void createQueue(NodeProcess shared, TestInfo test) {
+        process = shared;
+        node = NodeChannel.to(shared);
+        client = TaffrailClient.connect(shared.api().toString());
+        admin = client.admin();
+        producer = client.newProducer();
+        name = test.getTestMethod().orElseThrow().getName();
+        node.createTopic(name, 2);
+        await(admin.createQueue(name, QueueSettings.of(name), StartFrom.earliest()));
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+        node.close();
+    }
+
+    private Taffrail.Outcome queue(String command, Object... more) throws IOException {
+        return new Taffrail(folder, process.api())
+                .runHere(
+                        Stream.concat(
+                                        Stream.of("queue", command, name),
+                                        Stream.of(more).map(Object::toString))
+                                .toArray(String[]::new));
+    }
+
+    private ProducerRecord record(String value) {
+        return ProducerRecord.of(name, value).withPartition(0);
+    }
+
+    private TaskName send(ProducerRecord record) {
+        return TaskName.of(await(producer.send(record)));
+    }
+
+    private WorkCall work(int maxTasks) {
+        return WorkCall.start(
+                node.channel(),
+                WorkRequest.newBuilder().setQueue(name).setMaxTasks(maxTasks).setName("web-1:42"));
+    }
+
+    private void settle(SettleRequest.Builder outcome) {
+        assertThat(
+                        QueueServiceGrpc.newBlockingStub(node.channel())
+                                .settle(outcome.setQueue(name).build())
+                                .getRefusedList())
+                .isEmpty();
+    }
+
+    private void reject(Task task) {
+        settle(
+                SettleRequest.newBuilder()
+                        .addReject(
+                                TaskRejection.newBuilder()
+                                        .setId(task.getId())
+                                        .setError("no such\u001b[2J user")));
+    }
+
+    private TaskDescription describe(TaskName job) {
+        return await(admin.describeTask(name, job));
+    }
+
+    private void awaitState(TaskName job, TaskState state) throws Exception {
+        Deadline.await(job + " is " + state, () -> describe(job).state() == state);
+    }
+
+    private static String value(Task task) {
+        return task.getRecord().getValue().toStringUtf8();
+    }
+
+    @Test
+    void aJobIsFollowedByItsNameThroughEachState() throws Exception {
+        TaskName job = send(record("mail").withDeliverAfter(Duration.ofHours(1)));
+        assertThat(describe(job).state()).isEqualTo(TaskState.UNREAD);
+        assertThat(describe(job).due()).isPresent();
+        try (WorkCall worker = work(1)) {
+            awaitState(job, TaskState.DELAYED);
+            assertThat(queue("retry", job).requireDone().out()).contains("delayed", "due now");
+            Task first = worker.next();
+            assertThat(queue("tasks", job).requireDone().out()).contains("held", "web-1:42");
+            assertThat(queue("describe").requireDone().out()).contains("web-1:42");
+
+            settle(
+                    SettleRequest.newBuilder()
+                            .addRetry(
+                                    TaskRetry.newBuilder()
+                                            .setId(first.getId())
+                                            .setError("smtp is down")
+                                            .setDelayMs(3_600_000)));
+            assertThat(queue("tasks", "--state", "delayed").requireDone().out())
+                    .contains(job.toString(), "smtp is down");
+            assertThat(await(admin.retryTask(name, job)).changed()).isTrue();
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+            assertThat(describe(job).attempts()).isEqualTo(2);
+            assertThat(queue("tasks").requireDone().out())
+                    .contains(job.toString(), name + ".dead/0/0", "no such")
+                    .doesNotContain("\u001b");
+
+            queue("redrive", "--task", job).requireDone();
+            Task redriven = worker.next();
+            assertThat(await(admin.listTasks(name, Set.of(), 5)))
+                    .extracting(TaskDescription::name, TaskDescription::state)
+                    .containsExactly(tuple(job, TaskState.HELD));
+            settle(SettleRequest.newBuilder().addDone(redriven.getId()));
+            assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+            assertThat(await(admin.redriveQueue(name))).isZero();
+            send(record("next"));
+            assertThat(value(worker.next())).isEqualTo("next");
+        }
+    }
+
+    @Test
+    void aCancelledJobIsNeitherCountedNorRun() throws Exception {
+        TaskName job = send(record("cancelled"));
+        send(record("kept"));
+
+        queue("cancel", job, "--dry-run").requireDone();
+        assertThat(queue("cancel", job).requireDone().out()).contains("unread", "cancelled");
+        Taffrail.Outcome again = queue("cancel", job, name + "/0/9", name + "/7/0");
+
+        assertThat(again.exitCode()).isOne();
+        assertThat(again.out()).contains("finished", "the topic has no such record");
+        assertThat(queue("cancel", "other/0/0").err()).contains("are in topic " + name);
+        assertThat(await(admin.describeQueue(name)))
+                .extracting(each -> each.unread().orElseThrow(), each -> each.cancelledTotal())
+                .containsExactly(1L, 1L);
+        try (WorkCall worker = work(5)) {
+            assertThat(value(worker.next())).isEqualTo("kept");
+        }
+    }
+
+    @Test
+    void aJobBehindAnOpenTransactionCanBeCancelled() throws Exception {
+        try (var open =
+                        client.newTransactionalProducer(
+                                name + "-writer", TransactionSettings.defaults());
+                WorkCall worker = work(5)) {
+            String large = "x".repeat(100_000); // a small one would wait in the client
+            open.send(record(large));
+            Deadline.await(
+                    "the transaction is open",
+                    () ->
+                            !await(admin.listTransactions(name + "-writer"))
+                                    .transactions()
+                                    .isEmpty());
+            TaskName job = send(record("cancelled"));
+            assertThat(await(admin.cancelTask(name, job)).changed()).isTrue();
+            open.commit();
+            send(record("kept"));
+
+            assertThat(List.of(value(worker.next()), value(worker.next())))
+                    .containsExactly(large, "kept");
+        }
+    }
+
+    @Test
+    void aDiscardEndsAllCopiesOfALetter() throws Exception {
+        TaskName job = send(record("discarded"));
+        TaskName other = send(record("redriven"));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+            awaitState(other, TaskState.DEAD);
+            send(
+                    ProducerRecord.of(name + ".dead", "copy")
+                            .withPartition(0)
+                            .withHeaders(
+                                    Map.of(
+                                            "taffrail-origin-topic",
+                                            name,
+                                            "taffrail-origin-partition",
+                                            "0",
+                                            "taffrail-origin-offset",
+                                            "0")));
+            assertThat(queue("retry", job).out()).contains("redrive or discard it");
+
+            queue("discard", job).requireDone();
+
+            assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+            assertThat(await(admin.redriveQueue(name))).isOne();
+            assertThat(value(worker.next())).isEqualTo("redriven");
+        }
+    }
+
+    @Test
+    void pagesHaveEachUnfinishedJobOnce() throws Exception {
+        List<TaskName> jobs = new ArrayList<>();
+        for (int i = 0; i < 10; i++) {
+            jobs.add(
+                    send(
+                            record("later")
+                                    .withPartition(i % 2)
+                                    .withDeliverAfter(Duration.ofHours(1))));
+        }
+        await(admin.pauseQueue(name));
+        try (WorkCall worker = work(1)) {
+            awaitState(jobs.get(8), TaskState.DELAYED);
+            awaitState(jobs.get(9), TaskState.DELAYED);
+            for (int i = 0; i < 10; i++) {
+                jobs.add(send(record("now").withPartition(i % 2)));
+            }
+            await(admin.cancelTask(name, jobs.remove(12)));
+
+            for (int size : List.of(1, 3, 10, 19)) {
+                List<String> listed = new ArrayList<>();
+                ListTasksRequest.Builder request =
+                        ListTasksRequest.newBuilder().setQueue(name).setPageSize(size);
+                do {
+                    ListTasksResponse page =
+                            QueueServiceGrpc.newBlockingStub(node.channel())
+                                    .listTasks(request.build());
+                    assertThat(page.getTasksCount()).isLessThanOrEqualTo(size);
+                    page.getTasksList()
+                            .forEach(
+                                    each ->
+                                            listed.add(
+                                                    name
+                                                            + "/"
+                                                            + each.getName().getPartition()
+                                                            + "/"
+                                                            + each.getName().getOffset()));
+                    request.setPageToken(page.getNextPageToken());
+                } while (!request.getPageToken().isEmpty());
+                assertThat(listed)
+                        .containsExactlyInAnyOrderElementsOf(
+                                jobs.stream().map(TaskName::toString).toList());
+            }
+            assertThat(queue("tasks", "--limit", 4).err()).contains("more than 4");
+            await(admin.resumeQueue(name));
+            assertThat(value(worker.next())).isEqualTo("now");
+        }
+    }
+
+    @Test
+    void aPauseAndALimitOutlastAChangeOfTheSettings() throws Exception {
+        queue("pause").requireDone();
+        assertThat(queue("limit", "--rate", "90/m").requireDone().err()).contains("paused", "90/m");
+        queue("alter", "--max-attempts", 3).requireDone();
+
+        assertThat(queue("describe").requireDone().out()).contains("paused max 90/m");
+        queue("limit", "--rate", "unlimited").requireDone();
+        queue("resume").requireDone();
+        assertThat(queue("describe").requireDone().out()).doesNotContain("paused");
+        assertThatThrownBy(() -> await(admin.limitQueue(name, Double.NaN)))
+                .hasMessageContaining("rate_per_second");
+    }
+
+    @Test
+    void aJobThatRetentionWouldDeleteIsRefused() {
+        assertThatThrownBy(() -> send(record("late").withDeliverAfter(Duration.ofDays(8))))
+                .hasMessageContaining("raise its retention.ms");
+        assertThat(send(record("in time").withDeliverAfter(Duration.ofDays(6))).offset()).isZero();
+    }
+}
