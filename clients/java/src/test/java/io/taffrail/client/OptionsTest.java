@@ -99,6 +99,10 @@ class OptionsTest {
                             RECORD,
                             "deliverAt",
                             each -> each.withDeliverAt(Instant.ofEpochMilli(SECONDS))),
+                    refused(
+                            RECORD,
+                            "deliverAfter",
+                            each -> each.withDeliverAfter(Duration.ofSeconds(-1))),
                     warned(RECORD, "timestampMs", each -> each.withTimestampMs(SECONDS)),
                     warned(RECORD, "timestampMs", each -> each.withTimestampMs(-1)),
                     warned(

@@ -66,8 +66,8 @@ class StagedLogTest {
             end(2L * number, number % 2 == 0);
         }
         table.put("last=1");
-        table.closeSegment();
         table.restart();
+        table.closeSegment();
 
         table.compactAfter(CompactedTable.DAY);
 

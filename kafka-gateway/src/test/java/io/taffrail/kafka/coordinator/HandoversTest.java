@@ -19,9 +19,9 @@ class HandoversTest {
     void aGroupOfTheNewerProtocolContinuesInTheMiddleOfAMove() {
         ConsumerGroup group = new ConsumerGroup();
         List<Subscription.Topic> topics = List.of(new Subscription.Topic("t", new UUID(1, 2), 4));
-        group.heartbeat(0, beat("a", 0), topics);
+        int epoch = group.heartbeat(0, beat("a", 0), topics).epoch();
         group.heartbeat(0, beat("b", 0), topics);
-        group.heartbeat(0, beat("a", 1), topics);
+        group.heartbeat(0, beat("a", epoch), topics);
 
         ConsumerGroupView read =
                 (ConsumerGroupView) Handovers.read(Handovers.write(group.view())).orElseThrow();

@@ -62,7 +62,7 @@ class AccessPolicyTest {
                 "* read t",
                 "* read topic:",
                 "* read cluster",
-                "* write group:g",
+                "* create group:g",
                 "* read topic:*-eu"
             })
     void refusesRulesThatCouldNeverApply(String text) {

@@ -218,10 +218,11 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
             BooleanSupplier wanted) {
         for (ProducedBatch batch : batches) {
             traffic.onReceived(batch.entryBytes());
-            Optional<LogFailure> refusal = shares.refusalOf(batch);
-            if (refusal.isPresent()) {
-                return CompletableFuture.completedFuture(new AppendTicket.Refused(refusal.get()));
-            }
+        }
+        Optional<LogFailure> refusal =
+                batches.isEmpty() ? Optional.empty() : shares.refusalOf(batches.get(0));
+        if (refusal.isPresent()) {
+            return CompletableFuture.completedFuture(new AppendTicket.Refused(refusal.get(), 0));
         }
         try {
             return appends.submit(batches, expectedBaseOffset, acks, timeout, wanted);
