@@ -101,7 +101,7 @@ func (p *producer) admit(ctx context.Context, s *submission, records []Record) e
 			return err
 		}
 		s.size += size
-		s.dueMs = max(s.dueMs, records[i].dueMs)
+		s.dueMs = max(s.dueMs, records[i].dueMs())
 	}
 	if s.zstd != nil {
 		s.size = len(s.zstd)

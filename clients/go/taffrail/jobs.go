@@ -4,6 +4,7 @@ package taffrail
 
 import (
 	"context"
+	"math"
 
 	"google.golang.org/grpc/codes"
 
@@ -83,8 +84,14 @@ func (c *Client) ResumeQueue(ctx context.Context, queue string) error {
 	return c.controlQueue(ctx, &pb.ControlQueueRequest{Queue: queue, Paused: new(false)})
 }
 
-// LimitQueue limits the tasks that a work queue delivers to all its workers. 0 removes the limit.
+// LimitQueue limits the tasks that a work queue delivers to all its workers. math.Inf(1) removes
+// the limit.
 func (c *Client) LimitQueue(ctx context.Context, queue string, perSecond float64) error {
+	if math.IsInf(perSecond, 1) {
+		perSecond = 0
+	} else if perSecond <= 0 {
+		return newError(codes.InvalidArgument, "", "perSecond must be above 0, or infinite for no limit, but is %v", perSecond)
+	}
 	return c.controlQueue(ctx, &pb.ControlQueueRequest{Queue: queue, RatePerSecond: &perSecond})
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"strings"
+	"math"
 	"testing"
 	"time"
 
@@ -49,7 +50,8 @@ func TestAQueueIsPausedAndLimited(t *testing.T) {
 	expectError(t, client.LimitQueue(ctx, topic, 2.5), nil)
 	expectEqual(t, controls(), "true 2.5")
 	expectError(t, client.ResumeQueue(ctx, topic), nil)
-	expectError(t, client.LimitQueue(ctx, topic, 0), nil)
+	expectMessage(t, client.LimitQueue(ctx, topic, 0), "above 0")
+	expectError(t, client.LimitQueue(ctx, topic, math.Inf(1)), nil)
 	expectEqual(t, controls(), "false 0")
 }
 

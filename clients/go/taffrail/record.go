@@ -39,8 +39,6 @@ type Record struct {
 	AppendTime  time.Time
 	// Receipt is an opaque number by which [Consumer.CommitRecord] recognises this delivery.
 	Receipt uint64 `json:"-"`
-
-	dueMs int64 // from WithDeliverAt
 }
 
 // WithDeliverAt returns a copy that no work queue delivers before a time. It replaces an earlier
@@ -50,9 +48,20 @@ func (r Record) WithDeliverAt(due time.Time) Record {
 	if due.IsZero() {
 		return r.withoutHeader(deliverAtHeader)
 	}
-	r = r.WithHeader(deliverAtHeader, strconv.FormatInt(due.UnixMilli(), 10))
-	r.dueMs = due.UnixMilli()
-	return r
+	return r.WithHeader(deliverAtHeader, strconv.FormatInt(due.UnixMilli(), 10))
+}
+
+// dueMs returns the due time, or 0 if there is no valid one.
+func (r *Record) dueMs() (ms int64) {
+	for _, header := range r.Headers {
+		if header.Key == deliverAtHeader {
+			ms, _ = strconv.ParseInt(string(header.Value), 10, 64)
+		}
+	}
+	if !isUsualTime(ms) {
+		return 0
+	}
+	return ms
 }
 
 // WithDeliverAfter is like [Record.WithDeliverAt], for a time that is counted from this call.
@@ -68,9 +77,6 @@ func (r Record) WithHeader(name, value string) Record {
 }
 
 func (r Record) withoutHeader(name string) Record {
-	if name == deliverAtHeader {
-		r.dueMs = 0
-	}
 	r.Headers = slices.DeleteFunc(slices.Clone(r.Headers), func(h Header) bool { return h.Key == name })
 	return r
 }

@@ -4,6 +4,7 @@
 @import java.util.List
 @param String queue
 @param String topic
+@param boolean hasOlder
 @param List<DeadLetterRow> rows
 <div class="content scroll"><table>
   <thead><tr><th>Time (UTC)</th><th>Origin</th><th class="num">Attempts</th><th>Error</th><th>Key</th><th>Value</th></tr></thead>
@@ -15,7 +16,8 @@
         <td class="wrap">@template.part.preview(payload = row.key())</td><td class="wrap">@template.part.preview(payload = row.value())</td>
       </tr>
     @else
-      <tr><td class="empty" colspan="6">No dead letter waits for a redrive.</td></tr>
+      <tr><td class="empty" colspan="6">${hasOlder ? "The newest dead letters have all ended." : "No dead letter waits for a redrive."}</td></tr>
     @endfor
   </tbody>
 </table></div>
+@if(hasOlder)<p class="content"><a href="${link("/queue/jobs", "queue", queue, "state", "dead")}">Older dead letters</a></p>@endif

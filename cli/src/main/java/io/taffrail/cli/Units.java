@@ -124,4 +124,16 @@ public final class Units {
     private static TypeConversionException wrong(String text, String allowed) {
         return new TypeConversionException("'" + text + "' must be " + allowed);
     }
+
+    /** Converter for a number of seconds that must be at least 1. */
+    public static final class Timeout implements ITypeConverter<Integer> {
+        @Override
+        public Integer convert(String text) {
+            int seconds = new Seconds().convert(text);
+            if (seconds < 1) {
+                throw new TypeConversionException("must be at least 1 s");
+            }
+            return seconds;
+        }
+    }
 }

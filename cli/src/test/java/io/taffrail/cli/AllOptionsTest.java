@@ -36,6 +36,7 @@ class AllOptionsTest {
                     "--controllers",
                     "--from",
                     "--leader",
+                    "--limit",
                     "--max-records",
                     "--nodes",
                     "--partition",

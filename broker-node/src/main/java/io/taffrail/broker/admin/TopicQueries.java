@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.DescribeTopicResponse;
 import io.taffrail.api.v1.ListTopicsRequest;
@@ -15,6 +16,8 @@ import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -108,9 +111,13 @@ final class TopicQueries {
         }
         Page page = Page.of(request.getPageSize(), request.getPageToken());
         int first = page.firstNumber();
+        CallRights caller = CallRights.current();
         return find(request.getTopic(), id)
                 .thenCompose(
                         image -> {
+                            if (request.getTopic().isEmpty()) {
+                                requireRight(caller, id.flatMap(image::topic));
+                            }
                             TopicImage topic =
                                     TopicNames.find(image, request.getTopic(), id)
                                             .orElseThrow(
@@ -119,6 +126,24 @@ final class TopicQueries {
                                                                     image, request.getTopic(), id));
                             return describe(topic, image, first, page, request);
                         });
+    }
+
+    /** Refuses an id alike whether its topic is hidden or missing, and without the name. */
+    private static void requireRight(CallRights caller, Optional<TopicImage> topic) {
+        if (topic.filter(
+                        found ->
+                                caller.rights()
+                                        .get()
+                                        .allows(
+                                                Permission.onTopic(
+                                                        Operation.DESCRIBE, found.topic().name())))
+                .isEmpty()) {
+            caller.refusalOf(Permission.onTopic(Operation.DESCRIBE, ""))
+                    .ifPresent(
+                            why -> {
+                                throw StatusTranslator.toException(why);
+                            });
+        }
     }
 
     /**

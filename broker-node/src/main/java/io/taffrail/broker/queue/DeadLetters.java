@@ -212,7 +212,7 @@ final class DeadLetters {
             headers.put(LetterHeaders.TOPIC, content.topic());
             headers.put(LetterHeaders.PARTITION, letter.id().partition().partition());
             headers.put(LetterHeaders.OFFSET, letter.id().offset());
-            headers.put("taffrail-origin-timestamp", content.record().getTimestampMs());
+            headers.put(LetterHeaders.TIMESTAMP, content.record().getTimestampMs());
             headers.put(QUEUE, queue);
         }
         headers.put(LetterHeaders.ATTEMPTS, letter.attempts());

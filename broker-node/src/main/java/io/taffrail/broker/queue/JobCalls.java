@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queue;
 
+import io.grpc.Context;
 import io.taffrail.api.internal.v1.JobState;
 import io.taffrail.api.internal.v1.JobStep;
 import io.taffrail.api.internal.v1.QueueRequest;
@@ -47,7 +48,7 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                                             if (request.getTasksCount() == 0) {
                                                 return new JobPages(queue, request).from(start);
                                             }
-                                            return new JobSearch(queue)
+                                            return new JobSearch(queue, true)
                                                     .find(request.getTasksList())
                                                     .thenApply(
                                                             found ->
@@ -66,12 +67,14 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
     CompletableFuture<ChangeTasksResponse> change(ChangeTasksRequest request)
             throws RefusedException {
         QueueRules.check(request);
+        // A task whose record is then aborted would count as lost.
+        boolean seesUncommitted = request.getAction() != TaskAction.TASK_ACTION_RETRY;
         return open(request.getQueue())
                 .thenCompose(
                         queue ->
                                 Failures.unlessRefused(
                                                 () ->
-                                                        new JobSearch(queue)
+                                                        new JobSearch(queue, seesUncommitted)
                                                                 .find(request.getTasksList()))
                                         .thenCompose(
                                                 found ->
@@ -103,15 +106,12 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                                                         step.toBuilder()
                                                                 .setAction(action)
                                                                 .build())));
-        if (action == TaskAction.TASK_ACTION_REDRIVE || action == TaskAction.TASK_ACTION_DISCARD) {
-            jobs.stream()
-                    .flatMap(job -> job.copies().stream())
-                    .forEach(
-                            copy ->
-                                    steps.add(
-                                            copy.toBuilder()
-                                                    .setAction(TaskAction.TASK_ACTION_DISCARD)
-                                                    .build()));
+        for (JobSearch.Found job : jobs) {
+            boolean isDead = job.description().getState() == TaskState.TASK_STATE_DEAD;
+            if (action != TaskAction.TASK_ACTION_RETRY
+                    && isDead != (action == TaskAction.TASK_ACTION_CANCEL)) {
+                steps.addAll(job.copies());
+            }
         }
         return steps;
     }
@@ -131,7 +131,7 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                 result.setPreviousState(job.description().getState())
                         .setCause(
                                 job.description().getState() == TaskState.TASK_STATE_ABSENT
-                                        ? "the topic has no such record"
+                                        ? "the topic has no such record, or has not committed it yet"
                                         : "it has ended, and there are too many dead letters to search: list them, and give the name of its letter");
             }
         }
@@ -140,12 +140,18 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
 
     private CompletableFuture<RemoteQueue> open(String queue) throws RefusedException {
         router.requireLevelOfJobs();
+        Context call = Context.current();
         return router.askPatiently(
                         QueueRequest.newBuilder().setQueue(queue).setSettings(true).build())
                 .thenCombine(
                         environment.cluster().catchUp(CATCH_UP),
                         (answer, image) ->
                                 new RemoteQueue(
-                                        queue, answer.getSettings(), image, router, environment));
+                                        queue,
+                                        answer.getSettings(),
+                                        image,
+                                        router,
+                                        environment,
+                                        call::isCancelled));
     }
 }

@@ -140,7 +140,7 @@ final class JobPages {
     private CompletableFuture<ListTasksResponse.Builder> add(JobState job) {
         CompletableFuture<Optional<ConsumedRecord>> letter =
                 queue.isLetter(job.getPlace())
-                        ? queue.recordAt(job.getPlace())
+                        ? queue.recordAt(job.getPlace(), false)
                         : completedFuture(Optional.empty());
         return letter.thenApply(record -> page.addTasks(queue.describe(job, record)));
     }
@@ -159,7 +159,7 @@ final class JobPages {
             return completedFuture(null);
         }
         JobPlace from = cursor.getNext().toBuilder().setOffset(first).build();
-        return queue.read(from, Math.max(1, size - page.getTasksCount()))
+        return queue.read(from, MAX_JOBS)
                 .thenCompose(
                         read -> {
                             if (read.getNext().getOffset() <= first) {
@@ -190,6 +190,10 @@ final class JobPages {
             if (states.contains(state)
                     && (state == TaskState.TASK_STATE_UNREAD
                             || state == TaskState.TASK_STATE_DEAD)) {
+                if (page.getTasksCount() >= size) {
+                    page.setNextPageToken(Place.token(true, jobs.get(i).getPlace()));
+                    return;
+                }
                 page.addTasks(queue.describe(jobs.get(i), Optional.of(records.get(i))));
             }
         }

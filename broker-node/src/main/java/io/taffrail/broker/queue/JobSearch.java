@@ -8,6 +8,7 @@ import io.taffrail.api.internal.v1.JobState;
 import io.taffrail.api.internal.v1.JobStep;
 import io.taffrail.api.internal.v1.ScanJobs;
 import io.taffrail.api.v1.ConsumedRecord;
+import io.taffrail.api.v1.TaskAction;
 import io.taffrail.api.v1.TaskDescription;
 import io.taffrail.api.v1.TaskName;
 import io.taffrail.api.v1.TaskState;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 
 /**
  * Search for the jobs that one call names. A job that has ended in the queue's topic may live on as
@@ -34,7 +36,7 @@ final class JobSearch {
      * Job that was asked for.
      *
      * @param step place to which an action applies, if there is one
-     * @param copies further dead letters of the job
+     * @param copies steps that end the further dead letters of the job
      */
     record Found(TaskDescription description, Optional<JobStep> step, List<JobStep> copies) {
         static Found nowhere(TaskName name, TaskState state) {
@@ -45,16 +47,24 @@ final class JobSearch {
         }
     }
 
+    /** What is kept of a job's record or dead letter. */
+    private record Seen(JobStep step, Optional<Long> timeMs) {}
+
     private final RemoteQueue queue;
+    private final boolean seesUncommitted;
 
     /** Unfinished letters of the jobs that have ended in the queue's topic. */
-    private final Map<TaskName, List<JobStep>> letters = new LinkedHashMap<>();
+    private final Map<TaskName, List<Seen>> letters = new LinkedHashMap<>();
 
     private long readBytes;
     private boolean isCutShort;
 
-    JobSearch(RemoteQueue queue) {
+    /**
+     * @param seesUncommitted whether records exist that an open transaction holds back
+     */
+    JobSearch(RemoteQueue queue, boolean seesUncommitted) {
         this.queue = queue;
+        this.seesUncommitted = seesUncommitted;
     }
 
     CompletableFuture<List<Found>> find(List<TaskName> names) throws RefusedException {
@@ -68,60 +78,85 @@ final class JobSearch {
                                 .formatted(queue.name(), topic, name.getTopic()));
             }
         }
-        List<JobStep> steps =
-                names.stream()
-                        .flatMap(name -> queue.placeOf(name).stream())
-                        .map(place -> JobStep.newBuilder().setPlace(place).build())
-                        .toList();
-        return queue.take(steps, true)
+        List<JobPlace> places =
+                names.stream().flatMap(name -> queue.placeOf(name).stream()).toList();
+        return RemoteQueue.inTurn(places, this::look)
                 .thenCompose(
-                        states -> {
-                            Map<TaskName, JobState> byName = new HashMap<>();
-                            for (JobState state : states) {
-                                byName.put(queue.nameOf(state.getPlace()), state);
-                                if (has(state, TaskState.TASK_STATE_FINISHED)
-                                        && !queue.isLetter(state.getPlace())) {
-                                    letters.put(queue.nameOf(state.getPlace()), new ArrayList<>());
-                                }
-                            }
-                            return searchLetters()
-                                    .thenCompose(
-                                            done ->
-                                                    RemoteQueue.inTurn(
-                                                            names,
-                                                            name ->
-                                                                    byName.containsKey(name)
-                                                                            ? find(
-                                                                                    name,
-                                                                                    byName.get(
-                                                                                            name))
-                                                                            : completedFuture(
-                                                                                    Found.nowhere(
-                                                                                            name,
-                                                                                            TaskState
-                                                                                                    .TASK_STATE_ABSENT))));
-                        });
+                        seen ->
+                                queue.take(stepsOf(seen), true)
+                                        .thenCompose(states -> find(names, seen, states)));
+    }
+
+    /** Reads a record for its epoch, because another one may have had its offset before. */
+    private CompletableFuture<Seen> look(JobPlace place) {
+        return queue.recordAt(place, seesUncommitted)
+                .thenApply(
+                        record ->
+                                new Seen(
+                                        record.map(found -> RemoteQueue.stepAt(place, found))
+                                                .orElse(
+                                                        JobStep.newBuilder()
+                                                                .setPlace(place)
+                                                                .build()),
+                                        record.map(ConsumedRecord::getTimestampMs)));
+    }
+
+    private static List<JobStep> stepsOf(List<Seen> records) {
+        return records.stream().map(Seen::step).toList();
+    }
+
+    private CompletableFuture<List<Found>> find(
+            List<TaskName> names, List<Seen> seen, List<JobState> states) {
+        Map<TaskName, Integer> indexes = new HashMap<>();
+        for (int i = 0; i < states.size(); i++) {
+            JobPlace place = states.get(i).getPlace();
+            indexes.put(queue.nameOf(place), i);
+            if (has(states.get(i), TaskState.TASK_STATE_FINISHED) && !queue.isLetter(place)) {
+                letters.put(queue.nameOf(place), new ArrayList<>());
+            }
+        }
+        return searchLetters()
+                .thenCompose(
+                        done ->
+                                RemoteQueue.inTurn(
+                                        names,
+                                        name ->
+                                                Optional.ofNullable(indexes.get(name))
+                                                        .map(
+                                                                i ->
+                                                                        find(
+                                                                                name,
+                                                                                seen.get(i),
+                                                                                states.get(i)))
+                                                        .orElseGet(
+                                                                () ->
+                                                                        completedFuture(
+                                                                                Found.nowhere(
+                                                                                        name,
+                                                                                        TaskState
+                                                                                                .TASK_STATE_ABSENT)))));
     }
 
     private static boolean has(JobState job, TaskState state) {
         return job.getDescription().getState() == state;
     }
 
-    private CompletableFuture<Found> find(TaskName name, JobState own) {
-        List<JobStep> copies = letters.get(name);
-        if (copies == null) {
-            return describe(name, own, List.of());
+    private CompletableFuture<Found> find(TaskName name, Seen record, JobState own) {
+        if (!letters.containsKey(name)) {
+            return describe(name, record.step, own, List.of());
         }
+        List<JobStep> copies = copiesOf(record, letters.get(name));
         return queue.take(copies, true)
                 .thenCompose(
                         states -> {
-                            List<JobState> unfinished =
-                                    states.stream()
+                            List<Integer> unfinished =
+                                    IntStream.range(0, states.size())
                                             .filter(
-                                                    each ->
+                                                    i ->
                                                             !has(
-                                                                    each,
+                                                                    states.get(i),
                                                                     TaskState.TASK_STATE_FINISHED))
+                                            .boxed()
                                             .toList();
                             if (unfinished.isEmpty()) {
                                 return isCutShort
@@ -129,55 +164,74 @@ final class JobSearch {
                                                 Found.nowhere(
                                                         name,
                                                         TaskState.TASK_STATE_FINISHED_OR_DEAD))
-                                        : describe(name, own, List.of());
+                                        : describe(name, record.step, own, List.of());
                             }
-                            JobState present =
+                            int present =
                                     unfinished.stream()
-                                            .filter(each -> !has(each, TaskState.TASK_STATE_DEAD))
+                                            .filter(
+                                                    i ->
+                                                            !has(
+                                                                    states.get(i),
+                                                                    TaskState.TASK_STATE_DEAD))
                                             .findFirst()
                                             .orElse(unfinished.get(unfinished.size() - 1));
                             return describe(
                                     name,
-                                    present,
-                                    copies.stream()
-                                            .filter(
-                                                    copy ->
-                                                            has(present, TaskState.TASK_STATE_DEAD)
-                                                                    && !copy.getPlace()
-                                                                            .equals(
-                                                                                    present
-                                                                                            .getPlace()))
+                                    copies.get(present),
+                                    states.get(present),
+                                    unfinished.stream()
+                                            .filter(i -> i != present)
+                                            .map(i -> ending(copies.get(i), states.get(i)))
                                             .toList());
                         });
     }
 
-    /** Reads the record unless the coordinator knows all about it. */
-    private CompletableFuture<Found> describe(TaskName name, JobState state, List<JobStep> copies) {
-        JobPlace place = state.getPlace();
+    /**
+     * Leaves out the letters of former jobs with the same name, as before the topic was created
+     * again.
+     */
+    private static List<JobStep> copiesOf(Seen job, List<Seen> letters) {
+        Optional<Long> timeMs =
+                job.timeMs.or(
+                        () ->
+                                letters.isEmpty()
+                                        ? Optional.empty()
+                                        : letters.get(letters.size() - 1).timeMs);
+        return stepsOf(
+                letters.stream()
+                        .filter(letter -> letter.timeMs.isEmpty() || letter.timeMs.equals(timeMs))
+                        .toList());
+    }
+
+    private static JobStep ending(JobStep copy, JobState state) {
+        return copy.toBuilder()
+                .setAction(
+                        has(state, TaskState.TASK_STATE_DEAD)
+                                ? TaskAction.TASK_ACTION_DISCARD
+                                : TaskAction.TASK_ACTION_CANCEL)
+                .build();
+    }
+
+    /**
+     * Reads the record again unless the coordinator knows all about it. A call so holds only one.
+     */
+    private CompletableFuture<Found> describe(
+            TaskName name, JobStep step, JobState state, List<JobStep> copies) {
         boolean isUnread =
                 has(state, TaskState.TASK_STATE_UNREAD) || has(state, TaskState.TASK_STATE_DEAD);
+        if (isUnread && !step.hasLeaderEpoch()) {
+            return completedFuture(Found.nowhere(name, TaskState.TASK_STATE_ABSENT));
+        }
         CompletableFuture<Optional<ConsumedRecord>> read =
-                isUnread || queue.isLetter(place)
-                        ? queue.recordAt(place)
+                isUnread || queue.isLetter(step.getPlace())
+                        ? queue.recordAt(step.getPlace(), seesUncommitted)
                         : completedFuture(Optional.empty());
         return read.thenApply(
                 record ->
-                        isUnread && record.isEmpty()
-                                ? Found.nowhere(name, TaskState.TASK_STATE_ABSENT)
-                                : new Found(
-                                        queue.describe(state, record).toBuilder()
-                                                .setName(name)
-                                                .build(),
-                                        Optional.of(
-                                                record.map(
-                                                                found ->
-                                                                        RemoteQueue.stepAt(
-                                                                                place, found))
-                                                        .orElse(
-                                                                JobStep.newBuilder()
-                                                                        .setPlace(place)
-                                                                        .build())),
-                                        copies));
+                        new Found(
+                                queue.describe(state, record).toBuilder().setName(name).build(),
+                                Optional.of(step),
+                                copies));
     }
 
     private CompletableFuture<?> searchLetters() {
@@ -213,26 +267,29 @@ final class JobSearch {
                 .thenCompose(
                         read -> {
                             readBytes += read.getSerializedSize();
-                            for (ConsumedRecord record : read.getRecordsList()) {
-                                LetterHeaders.origin(
-                                                new TaskContent(
-                                                        queue.settings().getDeadTopic(), record),
-                                                queue.settings().getTopic())
-                                        .map(letters::get)
-                                        .ifPresent(
-                                                copies -> {
-                                                    copies.add(RemoteQueue.stepAt(from, record));
-                                                    if (copies.size() > MAX_COPIES) {
-                                                        copies.remove(0);
-                                                    }
-                                                });
-                            }
+                            read.getRecordsList().forEach(record -> note(from, record));
                             return read.getNext().getOffset() > from.getOffset()
                                     ? search(
                                             from.toBuilder()
                                                     .setOffset(read.getNext().getOffset())
                                                     .build())
                                     : completedFuture(null);
+                        });
+    }
+
+    private void note(JobPlace partition, ConsumedRecord record) {
+        TaskContent letter = new TaskContent(queue.settings().getDeadTopic(), record);
+        LetterHeaders.origin(letter, queue.settings().getTopic())
+                .map(letters::get)
+                .ifPresent(
+                        copies -> {
+                            copies.add(
+                                    new Seen(
+                                            RemoteQueue.stepAt(partition, record),
+                                            LetterHeaders.originTimeMs(letter)));
+                            if (copies.size() > MAX_COPIES) {
+                                copies.remove(0);
+                            }
                         });
     }
 }

@@ -18,6 +18,7 @@ final class LetterHeaders {
     static final String TOPIC = "taffrail-origin-topic";
     static final String PARTITION = "taffrail-origin-partition";
     static final String OFFSET = "taffrail-origin-offset";
+    static final String TIMESTAMP = "taffrail-origin-timestamp";
     static final String ATTEMPTS = "taffrail-attempts";
     static final String ERROR = "taffrail-error";
     static final int MAX_ERROR_BYTES = 1_000;
@@ -30,10 +31,12 @@ final class LetterHeaders {
                 .filter(topic::equals)
                 .flatMap(same -> text(letter, PARTITION))
                 .map(Ints::tryParse)
+                .filter(partition -> partition >= 0)
                 .flatMap(
                         partition ->
                                 text(letter, OFFSET)
                                         .map(Longs::tryParse)
+                                        .filter(offset -> offset >= 0)
                                         .map(
                                                 offset ->
                                                         TaskName.newBuilder()
@@ -41,6 +44,11 @@ final class LetterHeaders {
                                                                 .setPartition(partition)
                                                                 .setOffset(offset)
                                                                 .build()));
+    }
+
+    /** Returns the timestamp of the job, which tells it from a former one with its name. */
+    static Optional<Long> originTimeMs(TaskContent letter) {
+        return text(letter, TIMESTAMP).map(Longs::tryParse);
     }
 
     static void describe(TaskContent letter, String topic, TaskDescription.Builder job) {

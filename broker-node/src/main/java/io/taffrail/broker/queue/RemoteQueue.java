@@ -22,6 +22,7 @@ import io.taffrail.api.v1.TaskState;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -40,7 +42,8 @@ record RemoteQueue(
         QueueSettings settings,
         MetadataImage image,
         QueueRouter router,
-        QueueService.Environment environment) {
+        QueueService.Environment environment,
+        BooleanSupplier isCancelled) {
     /** Size of the records that one call reads to fill a page, or to find letters. */
     static final long SEARCHED_BYTES = 64 << 20;
 
@@ -109,6 +112,11 @@ record RemoteQueue(
 
     private CompletableFuture<ReadResponse> read(
             JobPlace from, int maxRecords, Isolation isolation) {
+        if (isCancelled.getAsBoolean()) {
+            return CompletableFuture.failedFuture(
+                    new RefusedException(
+                            LogFailure.of(LogError.RECONNECT, "the call was cancelled")));
+        }
         ReadRequest.Builder request =
                 ReadRequest.newBuilder()
                         .setTopic(nameOf(from).getTopic())
@@ -140,16 +148,12 @@ record RemoteQueue(
                         });
     }
 
-    /**
-     * Reads one record, also if an open transaction holds it back, so that it can be cancelled in
-     * time.
-     */
-    CompletableFuture<Optional<ConsumedRecord>> recordAt(JobPlace place) {
+    /** Reads one record, if asked also one that an open transaction holds back. */
+    CompletableFuture<Optional<ConsumedRecord>> recordAt(JobPlace place, boolean seesUncommitted) {
         return read(place, 1)
                 .thenCompose(
                         found ->
-                                found.getNext().getOffset() == place.getOffset()
-                                                && found.getHighWatermark() > place.getOffset()
+                                seesUncommitted && found.getNext().getOffset() == place.getOffset()
                                         ? read(place, 1, Isolation.ISOLATION_READ_UNCOMMITTED)
                                         : completedFuture(found))
                 .thenApply(

@@ -6,6 +6,7 @@ import com.google.protobuf.Message;
 import com.google.rpc.Code;
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.TaskChange;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -28,6 +29,12 @@ record ItemResults(int items, SortedMap<String, Integer> failures) {
         List<?> results = (List<?>) response.getField(field);
         SortedMap<String, Integer> failures = new TreeMap<>();
         for (Object result : results) {
+            if (result instanceof TaskChange job) {
+                if (!job.getChanged()) {
+                    failures.merge("UNCHANGED", 1, Integer::sum);
+                }
+                continue;
+            }
             Status status = statusOf((Message) result);
             if (status.getCode() != Code.OK_VALUE) {
                 failures.merge(StatusTranslator.reason(status), 1, Integer::sum);

@@ -33,7 +33,6 @@ import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
-import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LeaseGroupRequest;
@@ -59,7 +58,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -70,9 +68,6 @@ import java.util.stream.Stream;
  * exists or not.
  */
 final class MethodTable {
-    private static final Pattern TOPIC_ID =
-            Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
-
     private static final MethodTable TABLE = new MethodTable();
 
     private final Map<String, MethodAccess> entries = new HashMap<>();
@@ -288,24 +283,14 @@ final class MethodTable {
                                 DELETE,
                                 q.getTargetsList().stream()
                                         .map(target -> target.getPartition().getTopic())));
-        add(
+        // The handler checks a topic that is given only by its id.
+        query(
                 AdminServiceGrpc.getDescribeTopicMethod(),
-                (q, image) -> topic(DESCRIBE, nameIn(q, image)),
-                Optional.empty(),
-                Optional.empty());
+                q ->
+                        q.getTopic().isEmpty() && !q.getTopicId().isEmpty()
+                                ? List.of()
+                                : topic(DESCRIBE, q.getTopic()));
         filtered(AdminServiceGrpc.getListTopicsMethod());
-    }
-
-    /**
-     * Returns the name of a topic that may be given by its id. An unknown id has an empty one,
-     * which needs the right to all topics.
-     */
-    private static String nameIn(DescribeTopicRequest request, MetadataImage image) {
-        return request.getTopic().isEmpty() && TOPIC_ID.matcher(request.getTopicId()).matches()
-                ? image.topic(TopicId.parse(request.getTopicId()))
-                        .map(topic -> topic.topic().name())
-                        .orElse("")
-                : request.getTopic();
     }
 
     private void cluster() {

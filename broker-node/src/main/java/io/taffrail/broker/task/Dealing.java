@@ -69,7 +69,9 @@ final class Dealing {
 
     /** Answers the polls for which there is news, or which have waited long enough. */
     List<Delivery> deal(long nowMs) {
-        inherited.holdRead(nowMs);
+        if (!table.controls().paused()) {
+            inherited.holdRead(nowMs);
+        }
         throttle.fill(table.controls(), nowMs);
         feeding.passOn();
         if (!workers.all().isEmpty() && !table.controls().paused()) {
@@ -137,7 +139,7 @@ final class Dealing {
         for (Task task : table.withheld()) {
             if (!workers.isCrowdedBy(task)) {
                 table.admit(task);
-            } else if (nowMs - task.heldSinceMs >= waitMs) {
+            } else if (nowMs - task.heldSinceMs >= waitMs && !table.controls().paused()) {
                 table.refuse(
                         task,
                         grants.next(),

@@ -62,6 +62,9 @@ public final class Jobs {
     }
 
     private Job find(Lane lane, long offset, OptionalInt epoch) {
+        if (isReplaced(lane, offset, epoch)) {
+            return Job.in(State.UNREAD, lane.partition, offset);
+        }
         Task task = lane.open.get(offset);
         if (task != null) {
             return of(task);
@@ -76,6 +79,16 @@ public final class Jobs {
             return Job.in(State.FINISHED, lane.partition, offset);
         }
         return Job.in(offset < lane.limit() ? State.UNREAD : State.DEAD, lane.partition, offset);
+    }
+
+    /**
+     * Returns whether the cursor has passed another record at this offset, and will move back
+     * (Q12).
+     */
+    private static boolean isReplaced(Lane lane, long offset, OptionalInt epoch) {
+        return offset < lane.offset()
+                && epoch.orElse(-1)
+                        > lane.cursor().position().leaderEpoch().orElse(Integer.MAX_VALUE);
     }
 
     private Job of(Task task) {
@@ -121,6 +134,10 @@ public final class Jobs {
         Optional<String> refusal = refusalOfState(job.state(), action);
         if (refusal.isPresent()) {
             return refusal;
+        }
+        if (isReplaced(lane, job.offset(), epoch)) {
+            return Optional.of(
+                    "its partition has lost records, which the queue notices when a worker connects: pause the queue, start one, and try again");
         }
         if (needsSkip && epoch.isEmpty()) {
             return Optional.of("the queue has moved meanwhile: try again");

@@ -223,6 +223,7 @@ final class Lane {
         if (!isReservationUsed
                 && storedReservation().isPresent()
                 && !storedReservation().equals(reservation())) {
+            skips.takeRevoked(queue, partition, records);
             write(queue, rewound.orElse(stored.orElseThrow().with(Optional.empty())), records);
         }
         isReservationUsed = false;

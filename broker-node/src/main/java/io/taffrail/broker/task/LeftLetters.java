@@ -21,8 +21,10 @@ final class LeftLetters {
 
     private final SortedMap<PartitionId, Left> places = new TreeMap<>();
     private final Consumer<QueueRecord> log;
+    private final QueueMemory.Account memory;
 
-    LeftLetters(Consumer<QueueRecord> log) {
+    LeftLetters(Consumer<QueueRecord> log, QueueMemory.Account memory) {
+        this.memory = memory;
         this.log = log;
     }
 
@@ -36,12 +38,21 @@ final class LeftLetters {
             delete(new Left(queue, 0, skips), partition);
             return;
         }
-        Left former =
-                places.put(
-                        partition, new Left(queue, cursor.redriveOffset(), new TreeMap<>(skips)));
-        if (former != null) {
-            delete(former, partition);
-        }
+        Optional.ofNullable(places.get(partition))
+                .ifPresent(former -> delete(remove(partition), partition));
+        places.put(partition, new Left(queue, cursor.redriveOffset(), new TreeMap<>(skips)));
+        memory.add((long) Skips.BYTES * skips.size());
+    }
+
+    private Left remove(PartitionId partition) {
+        Left left = places.remove(partition);
+        memory.add((long) -Skips.BYTES * left.skips.size());
+        return left;
+    }
+
+    /** Returns the memory, because this broker coordinates the queues no longer. */
+    void close() {
+        List.copyOf(places.keySet()).forEach(this::remove);
     }
 
     Optional<Long> find(String queue, PartitionId partition) {
@@ -56,7 +67,7 @@ final class LeftLetters {
      */
     LogPosition take(String queue, PartitionId partition, LogPosition end) {
         Optional<Long> left = find(queue, partition);
-        left.ifPresent(offset -> places.remove(partition));
+        left.ifPresent(offset -> remove(partition));
         return left.filter(offset -> offset < end.offset())
                 .map(offset -> new LogPosition(offset, OptionalInt.empty()))
                 .orElse(end);
@@ -65,7 +76,7 @@ final class LeftLetters {
     void removeIf(BiPredicate<String, PartitionId> which) {
         for (PartitionId partition : List.copyOf(places.keySet())) {
             if (which.test(places.get(partition).queue, partition)) {
-                delete(places.remove(partition), partition);
+                delete(remove(partition), partition);
             }
         }
     }

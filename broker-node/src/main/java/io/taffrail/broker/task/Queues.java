@@ -25,11 +25,12 @@ public final class Queues {
     /** Records of creations and deletions, which come before those of all later changes. */
     private final List<QueueRecord> pending = new ArrayList<>();
 
-    private final LeftLetters left = new LeftLetters(pending::add);
+    private final LeftLetters left;
 
     private Queues(Grant lastGrant, QueueMemory memory) {
         this.grants = new Grants(lastGrant);
         this.memory = memory;
+        this.left = new LeftLetters(pending::add, memory.open().tasks());
     }
 
     /**
@@ -191,5 +192,6 @@ public final class Queues {
     public void close() {
         queues.values().forEach(TaskQueue::close);
         queues.clear();
+        left.close();
     }
 }

@@ -457,14 +457,14 @@ public final class TaskQueue {
                     "partition %d has %d open tasks, so its later records wait: raise max_open"
                             .formatted(full.get().partition.partition(), full.get().open.size()));
         }
-        if (full.isPresent() || !unstarted.isEmpty()) {
-            return Optional.of(
-                    "its coordinator has no memory for more open tasks, so later records wait: raise "
-                            + QueueMemory.SETTING);
-        }
         if (feeding.awaitsMemory()) {
             return Optional.of(
                     "its coordinator has no memory for more scheduled jobs, so later records wait: raise "
+                            + QueueMemory.SETTING);
+        }
+        if (full.isPresent() || !unstarted.isEmpty()) {
+            return Optional.of(
+                    "its coordinator has no memory for more open tasks, so later records wait: raise "
                             + QueueMemory.SETTING);
         }
         if (workers.allHang()) {

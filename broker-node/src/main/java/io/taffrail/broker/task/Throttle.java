@@ -14,7 +14,7 @@ final class Throttle {
     void fill(Controls present, long nowMs) {
         double rate = present.ratePerSecond();
         tokens =
-                present.equals(controls)
+                rate == controls.ratePerSecond()
                         ? Math.min(Math.max(1, rate), tokens + rate * (nowMs - filledMs) / 1_000)
                         : 0;
         controls = present;

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.Message;
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.ChangeTasksResponse;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteRecordsResponse;
@@ -22,6 +23,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -81,6 +83,16 @@ class AuditPartsTest {
                 .extracting(
                         response -> ItemResults.of(response).orElseThrow().failures().toString())
                 .containsOnly("{OVERLOADED=1}");
+    }
+
+    @Test
+    void countsTheJobsThatStayUnchanged() {
+        ChangeTasksResponse.Builder response = ChangeTasksResponse.newBuilder();
+        response.addResultsBuilder().setChanged(true);
+        response.addResultsBuilder();
+
+        assertThat(ItemResults.of(response.build()).orElseThrow().failures())
+                .isEqualTo(Map.of("UNCHANGED", 1));
     }
 
     @Test

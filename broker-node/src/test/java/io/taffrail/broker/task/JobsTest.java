@@ -206,6 +206,22 @@ class JobsTest {
     }
 
     @Test
+    void aJobThatHasReplacedAMarkedOneIsNotTakenForIt() {
+        Client worker = driver.join(1);
+        schedule(1, HOUR_MS);
+        worker.die();
+        driver.pass(2_000);
+        driver.topic.truncate(0);
+        driver.append(0);
+
+        Jobs jobs = driver.queue().jobs(driver.now());
+        Job job = jobs.find(driver.topic.id, 0, OptionalInt.of(1)).orElseThrow();
+
+        assertThat(jobs.refusalOf(job, OptionalInt.of(1), Action.CANCEL).orElseThrow())
+                .contains("has lost records");
+    }
+
+    @Test
     void aRetryKeepsTheOrderOfAnOrderedQueue() {
         driver = begin(true, 64 << 20);
         driver.append(7, 7, 7);

@@ -45,7 +45,7 @@ final class NowCommand implements Callable<Integer> {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            converter = Units.Seconds.class,
+            converter = Units.Timeout.class,
             defaultValue = "1h",
             description =
                     "Wait at most this long. The first point copies all records that are not tiered. Default: ${DEFAULT-VALUE}.")
@@ -61,8 +61,7 @@ final class NowCommand implements Callable<Integer> {
         var unused =
                 connection.ask(
                         admin -> admin.cluster().describe()); // fails soon if there is no cluster
-        try (TaffrailClient client =
-                connection.open(Duration.ofSeconds(Math.max(1, timeoutSeconds)))) {
+        try (TaffrailClient client = connection.open(Duration.ofSeconds(timeoutSeconds))) {
             RecoveryPoint point =
                     TaffrailClient.await(
                             RemoteAdmin.of(client.admin()).backups().create(full, newStore));

@@ -88,7 +88,7 @@ public final class RestoreCommand implements Callable<Integer> {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            converter = Units.Seconds.class,
+            converter = Units.Timeout.class,
             defaultValue = "1h",
             description =
                     "Wait at most this long for the check of the store. The fetching of records has no limit. Default: ${DEFAULT-VALUE}.")
@@ -178,8 +178,7 @@ public final class RestoreCommand implements Callable<Integer> {
             Function<BackupCalls, CompletableFuture<Reply<ClusterRestore.Plan>>> call,
             String noteOnFailure)
             throws CommandFailedException {
-        try (TaffrailClient client =
-                connection.open(Duration.ofSeconds(Math.max(1, timeoutSeconds)))) {
+        try (TaffrailClient client = connection.open(Duration.ofSeconds(timeoutSeconds))) {
             return TaffrailClient.await(call.apply(RemoteAdmin.of(client.admin()).backups()));
         } catch (TaffrailException e) {
             if (e.is(LogError.TOPIC_EXISTS)) {

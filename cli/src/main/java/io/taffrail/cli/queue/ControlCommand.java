@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
-import io.taffrail.api.v1.ControlQueueRequest;
-import io.taffrail.api.v1.ControlQueueResponse;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.EachName;
 import io.taffrail.cli.OutputOption;
@@ -10,10 +8,12 @@ import io.taffrail.cli.Streams;
 import io.taffrail.cli.group.GroupName;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.TaskCalls;
 import io.taffrail.console.values.QueueRate;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.ITypeConverter;
@@ -41,7 +41,7 @@ abstract class ControlCommand implements Callable<Integer> {
         this.connection = connection;
     }
 
-    abstract ControlQueueRequest.Builder request();
+    abstract CompletableFuture<Reply<TaskCalls.Controls>> send(TaskCalls calls, String queue);
 
     @Command(
             name = "pause",
@@ -55,8 +55,8 @@ abstract class ControlCommand implements Callable<Integer> {
         }
 
         @Override
-        ControlQueueRequest.Builder request() {
-            return ControlQueueRequest.newBuilder().setPaused(true);
+        CompletableFuture<Reply<TaskCalls.Controls>> send(TaskCalls calls, String queue) {
+            return calls.pause(queue, true);
         }
     }
 
@@ -67,8 +67,8 @@ abstract class ControlCommand implements Callable<Integer> {
         }
 
         @Override
-        ControlQueueRequest.Builder request() {
-            return ControlQueueRequest.newBuilder().setPaused(false);
+        CompletableFuture<Reply<TaskCalls.Controls>> send(TaskCalls calls, String queue) {
+            return calls.pause(queue, false);
         }
     }
 
@@ -93,8 +93,8 @@ abstract class ControlCommand implements Callable<Integer> {
         }
 
         @Override
-        ControlQueueRequest.Builder request() {
-            return ControlQueueRequest.newBuilder().setRatePerSecond(perSecond);
+        CompletableFuture<Reply<TaskCalls.Controls>> send(TaskCalls calls, String queue) {
+            return calls.limit(queue, perSecond);
         }
     }
 
@@ -117,18 +117,17 @@ abstract class ControlCommand implements Callable<Integer> {
     }
 
     private void control(String queue) throws IOException {
-        Reply<ControlQueueResponse> after =
-                connection.ask(admin -> admin.tasks().control(request().setQueue(queue)));
+        Reply<TaskCalls.Controls> after = connection.ask(admin -> send(admin.tasks(), queue));
         if (output.json()) {
             ProtoJson.print(streams.out(), after);
         }
-        double rate = after.value().getRatePerSecond();
+        double rate = after.value().ratePerSecond();
         streams.err()
                 .println(
                         "queue '%s' is %s%s"
                                 .formatted(
                                         queue,
-                                        after.value().getPaused() ? "paused" : "running",
+                                        after.value().paused() ? "paused" : "running",
                                         rate == 0
                                                 ? ""
                                                 : ", with a limit of " + QueueRate.text(rate)));

@@ -2,7 +2,6 @@
 package io.taffrail.cli.queue;
 
 import com.google.common.collect.Lists;
-import io.taffrail.api.v1.TaskAction;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -29,7 +28,7 @@ abstract class JobCommand implements Callable<Integer> {
     static final String EXIT_CODE =
             "The exit code is 1 if a job stays unchanged, because it is in another state.";
 
-    private final TaskAction action;
+    private final TaskCalls.Action action;
     private final Streams streams;
     private final Connection connection;
 
@@ -53,7 +52,7 @@ abstract class JobCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
     private boolean dryRun;
 
-    private JobCommand(TaskAction action, Streams streams, Connection connection) {
+    private JobCommand(TaskCalls.Action action, Streams streams, Connection connection) {
         this.action = action;
         this.streams = streams;
         this.connection = connection;
@@ -67,7 +66,7 @@ abstract class JobCommand implements Callable<Integer> {
             })
     static final class Cancel extends JobCommand {
         Cancel(Streams streams, Connection connection) {
-            super(TaskAction.TASK_ACTION_CANCEL, streams, connection);
+            super(TaskCalls.Action.CANCEL, streams, connection);
         }
     }
 
@@ -76,7 +75,7 @@ abstract class JobCommand implements Callable<Integer> {
             description = {"Run jobs now that wait for their due time or for a retry.", EXIT_CODE})
     static final class Retry extends JobCommand {
         Retry(Streams streams, Connection connection) {
-            super(TaskAction.TASK_ACTION_RETRY, streams, connection);
+            super(TaskCalls.Action.RETRY, streams, connection);
         }
     }
 
@@ -88,7 +87,7 @@ abstract class JobCommand implements Callable<Integer> {
             })
     static final class Discard extends JobCommand {
         Discard(Streams streams, Connection connection) {
-            super(TaskAction.TASK_ACTION_DISCARD, streams, connection);
+            super(TaskCalls.Action.DISCARD, streams, connection);
         }
     }
 
@@ -98,7 +97,7 @@ abstract class JobCommand implements Callable<Integer> {
     }
 
     /** Action on some jobs. */
-    record Change(String queue, TaskAction action, List<TaskName> jobs, boolean dryRun) {
+    record Change(String queue, TaskCalls.Action action, List<TaskName> jobs, boolean dryRun) {
         /** Prints the results, also those before a failure. Returns the exit code. */
         int make(Connection connection, OutputOption output, Streams streams) throws IOException {
             List<Reply<TaskChange>> results = new ArrayList<>();
@@ -127,8 +126,8 @@ abstract class JobCommand implements Callable<Integer> {
         private Table table(List<TaskChange> results) {
             String done =
                     switch (action) {
-                        case TASK_ACTION_CANCEL -> "cancelled";
-                        case TASK_ACTION_DISCARD -> "discarded";
+                        case CANCEL -> "cancelled";
+                        case DISCARD -> "discarded";
                         default -> "due now";
                     };
             Table table = new Table("JOB", "WAS", "RESULT");

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
-import io.taffrail.api.v1.TaskAction;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -11,6 +10,7 @@ import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.control.QueueCalls.Redriven;
 import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.TaskCalls;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -54,7 +54,7 @@ final class RedriveCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (!jobs.isEmpty()) {
-            return new JobCommand.Change(queue, TaskAction.TASK_ACTION_REDRIVE, jobs, dryRun)
+            return new JobCommand.Change(queue, TaskCalls.Action.REDRIVE, jobs, dryRun)
                     .make(connection, output, streams);
         }
         Reply<Redriven> letters = connection.ask(admin -> admin.queues().redrive(queue, dryRun));

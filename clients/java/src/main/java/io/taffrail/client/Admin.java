@@ -512,7 +512,10 @@ public interface Admin {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
-    /** Limits the tasks that a work queue delivers to all its workers. 0 removes the limit. */
+    /**
+     * Limits the tasks that a work queue delivers to all its workers. {@link
+     * Double#POSITIVE_INFINITY} removes the limit.
+     */
     default CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }

@@ -77,6 +77,8 @@ final class QueuePages {
                 queue.queue(),
                 "topic",
                 topic,
+                "hasOlder",
+                rows.size() == DEAD_LETTERS,
                 "rows",
                 stillDead(visit, queue, rows));
     }

@@ -18,13 +18,13 @@ public final class QueueRate {
     private QueueRate() {}
 
     /**
-     * Returns tasks a second, or 0 for no limit.
+     * Returns tasks a second, or infinity for no limit.
      *
      * @throws IllegalArgumentException if the text is no rate above 0
      */
     public static double parse(String text) {
         if (text.equals(UNLIMITED)) {
-            return 0;
+            return Double.POSITIVE_INFINITY;
         }
         Matcher parts = FORM.matcher(text);
         if (!parts.matches() || Double.parseDouble(parts.group(1)) == 0) {

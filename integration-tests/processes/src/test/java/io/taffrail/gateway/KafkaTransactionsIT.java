@@ -197,12 +197,12 @@ class KafkaTransactionsIT {
     @Test
     void aSendAfterTheTimeoutFails() throws Exception {
         try (KafkaProducer<String, String> slow =
-                        begun("kt-late", "transaction.timeout.ms", 3_000);
+                        begun("kt-timed-out", "transaction.timeout.ms", 1_000);
                 KafkaProducer<String, String> plain = kafka.producer()) {
-            plain.send(new ProducerRecord<>("kt-late", "behind")).get();
-            assertThat(committed("kt-late", 1)).containsExactly("behind");
+            plain.send(new ProducerRecord<>("kt-timed-out", "behind")).get();
+            assertThat(committed("kt-timed-out", 1)).containsExactly("behind");
 
-            assertThatThrownBy(() -> slow.send(new ProducerRecord<>("kt-late", "late")).get())
+            assertThatThrownBy(() -> slow.send(new ProducerRecord<>("kt-timed-out", "late")).get())
                     .hasCauseInstanceOf(InvalidProducerEpochException.class);
         }
     }

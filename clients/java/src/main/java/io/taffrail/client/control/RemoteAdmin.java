@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
-import io.taffrail.api.v1.ControlQueueRequest;
-import io.taffrail.api.v1.TaskAction;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
@@ -444,43 +442,37 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<TaskChange> cancelTask(String queue, TaskName job) {
-        return tasks.change(queue, TaskAction.TASK_ACTION_CANCEL, job);
+        return tasks.change(queue, TaskCalls.Action.CANCEL, job);
     }
 
     @Override
     public CompletableFuture<TaskChange> retryTask(String queue, TaskName job) {
-        return tasks.change(queue, TaskAction.TASK_ACTION_RETRY, job);
+        return tasks.change(queue, TaskCalls.Action.RETRY, job);
     }
 
     @Override
     public CompletableFuture<TaskChange> redriveTask(String queue, TaskName job) {
-        return tasks.change(queue, TaskAction.TASK_ACTION_REDRIVE, job);
+        return tasks.change(queue, TaskCalls.Action.REDRIVE, job);
     }
 
     @Override
     public CompletableFuture<TaskChange> discardTask(String queue, TaskName job) {
-        return tasks.change(queue, TaskAction.TASK_ACTION_DISCARD, job);
+        return tasks.change(queue, TaskCalls.Action.DISCARD, job);
     }
 
     @Override
     public CompletableFuture<Void> pauseQueue(String queue) {
-        return tasks.control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(true))
-                .thenAccept(done -> {});
+        return tasks.pause(queue, true).thenAccept(done -> {});
     }
 
     @Override
     public CompletableFuture<Void> resumeQueue(String queue) {
-        return tasks.control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(false))
-                .thenAccept(done -> {});
+        return tasks.pause(queue, false).thenAccept(done -> {});
     }
 
     @Override
     public CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond) {
-        return tasks.control(
-                        ControlQueueRequest.newBuilder()
-                                .setQueue(queue)
-                                .setRatePerSecond(tasksPerSecond))
-                .thenAccept(done -> {});
+        return tasks.limit(queue, tasksPerSecond).thenAccept(done -> {});
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.taffrail.client.control;
 
 import io.taffrail.api.v1.ChangeTasksRequest;
 import io.taffrail.api.v1.ControlQueueRequest;
-import io.taffrail.api.v1.ControlQueueResponse;
 import io.taffrail.api.v1.ListTasksRequest;
 import io.taffrail.api.v1.ListTasksResponse;
 import io.taffrail.api.v1.QueueServiceGrpc;
@@ -29,6 +28,17 @@ public final class TaskCalls {
     public static final int MAX_NAMED = 100;
 
     private static final String STATE_PREFIX = "TASK_STATE_";
+
+    /** Change of a job. */
+    public enum Action {
+        CANCEL,
+        RETRY,
+        REDRIVE,
+        DISCARD
+    }
+
+    /** State of a queue's deliveries. A rate of 0 is no limit. */
+    public record Controls(boolean paused, double ratePerSecond) {}
 
     private final Connection connection;
 
@@ -86,13 +96,13 @@ public final class TaskCalls {
 
     /** Sends no change twice, because a repetition would report the state after the first. */
     public CompletableFuture<List<Reply<TaskChange>>> change(
-            String queue, TaskAction action, List<TaskName> names, boolean validateOnly) {
+            String queue, Action action, List<TaskName> names, boolean validateOnly) {
         return UnaryCall.ask(
                         connection,
                         QueueServiceGrpc.getChangeTasksMethod(),
                         ChangeTasksRequest.newBuilder()
                                 .setQueue(queue)
-                                .setAction(action)
+                                .setAction(TaskAction.valueOf("TASK_ACTION_" + action))
                                 .addAllTasks(names.stream().map(TaskCalls::toProto).toList())
                                 .setValidateOnly(validateOnly)
                                 .build(),
@@ -110,19 +120,41 @@ public final class TaskCalls {
                                                         each.getCause())));
     }
 
-    CompletableFuture<TaskChange> change(String queue, TaskAction action, TaskName name) {
+    CompletableFuture<TaskChange> change(String queue, Action action, TaskName name) {
         return change(queue, action, List.of(name), false)
                 .thenApply(results -> results.get(0).value());
     }
 
-    public CompletableFuture<Reply<ControlQueueResponse>> control(
-            ControlQueueRequest.Builder request) {
+    public CompletableFuture<Reply<Controls>> pause(String queue, boolean paused) {
+        return control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(paused));
+    }
+
+    /** Sets a rate. It refuses 0, which could mean "none" as well as "no limit". */
+    public CompletableFuture<Reply<Controls>> limit(String queue, double perSecond) {
+        if (Double.isNaN(perSecond) || perSecond <= 0) {
+            return CompletableFuture.failedFuture(
+                    new IllegalArgumentException(
+                            "tasksPerSecond must be above 0, or infinite for no limit, but is "
+                                    + perSecond));
+        }
+        return control(
+                ControlQueueRequest.newBuilder()
+                        .setQueue(queue)
+                        .setRatePerSecond(Double.isInfinite(perSecond) ? 0 : perSecond));
+    }
+
+    private CompletableFuture<Reply<Controls>> control(ControlQueueRequest.Builder request) {
         return UnaryCall.read(
                         connection,
                         QueueServiceGrpc.getControlQueueMethod(),
                         request.build(),
                         "cannot pause, resume or limit queue '%s'".formatted(request.getQueue()))
-                .thenApply(answer -> new Reply<>(answer, answer));
+                .thenApply(
+                        answer ->
+                                new Reply<>(
+                                        answer,
+                                        new Controls(
+                                                answer.getPaused(), answer.getRatePerSecond())));
     }
 
     private static io.taffrail.api.v1.TaskName toProto(TaskName name) {

@@ -225,17 +225,7 @@ class JobsIT {
             reject(worker.next());
             awaitState(job, TaskState.DEAD);
             awaitState(other, TaskState.DEAD);
-            send(
-                    ProducerRecord.of(name + ".dead", "copy")
-                            .withPartition(0)
-                            .withHeaders(
-                                    Map.of(
-                                            "taffrail-origin-topic",
-                                            name,
-                                            "taffrail-origin-partition",
-                                            "0",
-                                            "taffrail-origin-offset",
-                                            "0")));
+            send(letter("0"));
             assertThat(queue("retry", job).out()).contains("redrive or discard it");
 
             queue("discard", job).requireDone();
@@ -244,6 +234,39 @@ class JobsIT {
             assertThat(await(admin.redriveQueue(name))).isOne();
             assertThat(value(worker.next())).isEqualTo("redriven");
         }
+    }
+
+    private ProducerRecord letter(String partition) {
+        return ProducerRecord.of(name + ".dead", "copy")
+                .withPartition(0)
+                .withHeaders(
+                        Map.of(
+                                "taffrail-origin-topic",
+                                name,
+                                "taffrail-origin-partition",
+                                partition,
+                                "taffrail-origin-offset",
+                                "0"));
+    }
+
+    @Test
+    void aCancellationEndsAllRedrivenCopiesButNoLetterOfAnotherJob() throws Exception {
+        TaskName job = send(record("cancelled"));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+        }
+        send(letter("0"));
+        TaskName former =
+                send(letter("0").withHeader("taffrail-origin-timestamp", new byte[] {'1'}));
+        TaskName malformed = send(letter("-1"));
+        assertThat(await(admin.redriveQueue(name))).isEqualTo(4);
+
+        assertThat(await(admin.cancelTask(name, job)).changed()).isTrue();
+
+        assertThat(await(admin.listTasks(name, Set.of(), 10)))
+                .extracting(left -> left.letter().orElseThrow())
+                .containsExactly(former, malformed);
     }
 
     @Test
@@ -305,7 +328,8 @@ class JobsIT {
         queue("limit", "--rate", "unlimited").requireDone();
         queue("resume").requireDone();
         assertThat(queue("describe").requireDone().out()).doesNotContain("paused");
-        assertThatThrownBy(() -> await(admin.limitQueue(name, Double.NaN)))
+        assertThatThrownBy(() -> await(admin.limitQueue(name, 0))).hasMessageContaining("above 0");
+        assertThatThrownBy(() -> await(admin.limitQueue(name, 1e300)))
                 .hasMessageContaining("rate_per_second");
     }
 

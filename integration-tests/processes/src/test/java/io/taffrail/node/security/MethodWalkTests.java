@@ -138,6 +138,7 @@ abstract class MethodWalkTests {
                             "delete topic",
                             "alter topic",
                             "read group",
+                            "write group",
                             "delete group",
                             "alter group")
                     .map(MethodWalkTests::named)
@@ -249,13 +250,15 @@ abstract class MethodWalkTests {
         for (FieldDescriptor field : type.getFields()) {
             Object value =
                     switch (field.getName()) {
-                        case "topic", "topics", "group_id" -> name;
+                        case "topic", "topics", "group_id", "group_ids" -> name;
                         case "queue" ->
                                 field.getType() == FieldDescriptor.Type.STRING ? name : null;
 
                         case "validate_only" -> true;
                         case "partitions" ->
-                                type.getName().equals("DeleteGroupOffsetsRequest")
+                                type.getName()
+                                                .matches(
+                                                        "(DeleteGroupOffsets|AddToTransaction)Request")
                                         ? request(field.getMessageType(), name)
                                         : null;
                         case "shares" ->
@@ -268,6 +271,7 @@ abstract class MethodWalkTests {
                                 "positions",
                                 "targets",
                                 "partition",
+                                "commit",
                                 "settings",
                                 "writer" ->
                                 field.getType() == FieldDescriptor.Type.MESSAGE
