@@ -207,7 +207,7 @@ final class Feeding {
                     reads.add(supply.readOfCursor.get());
                 }
                 if (supply.readOfTasks.isEmpty() && supply.doubt.isEmpty()) {
-                    supply.readOfTasks = firstWanted(supply.lane, hasWorkers).map(this::readFrom);
+                    supply.readOfTasks = firstWanted(supply, hasWorkers).map(this::readFrom);
                     supply.readOfTasks.ifPresent(reads::add);
                 }
                 if (supply.readOfCursor.isEmpty() && supply.readOfTasks.isEmpty()) {
@@ -262,14 +262,15 @@ final class Feeding {
                 && (memory.hasRoomFor(1) || (stocked.isEmpty() && table.readyCount() == 0));
     }
 
-    private Optional<Task> firstWanted(Lane lane, boolean hasWorkers) {
+    private Optional<Task> firstWanted(Supply supply, boolean hasWorkers) {
+        Lane lane = supply.lane;
         if (!lane.needed.isEmpty()) {
             return Optional.of(lane.needed.first());
         }
         return hasWorkers
                         && !lane.unloaded.isEmpty()
                         && (memory.hasRoomFor(1) || table.readyCount() == 0)
-                ? Optional.of(lane.unloaded.first())
+                ? Optional.of(supply.nextUnloaded())
                 : Optional.empty();
     }
 

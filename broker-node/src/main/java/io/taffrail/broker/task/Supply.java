@@ -28,6 +28,7 @@ final class Supply {
     private final Deque<TaskRecord> ahead = new ArrayDeque<>();
     private long aheadBytes;
     private LogPosition end;
+    private long lastTaskOffset = -1;
 
     Optional<Read> readOfCursor = Optional.empty();
     Optional<Read> readOfTasks = Optional.empty();
@@ -63,6 +64,17 @@ final class Supply {
     /** Returns the number of records in memory. */
     int size() {
         return ahead.size();
+    }
+
+    /**
+     * Returns the next task to read. Reads go round, so that jobs which become due at low offsets
+     * starve no others.
+     */
+    Task nextUnloaded() {
+        Task later = lane.unloaded.higher(new Task(lane, StoredTask.untried(lastTaskOffset, 0, 0)));
+        Task next = later == null ? lane.unloaded.first() : later;
+        lastTaskOffset = next.offset;
+        return next;
     }
 
     /** Returns the position of the next read. */
