@@ -82,6 +82,7 @@ final class QueueHistory {
     private int epoch;
     private long ms;
     private long ids;
+    private long crashLoopUntilMs; // all workers die of any task, which makes many suspects
 
     QueueHistory(long seed, QueueBug bug) {
         this.random = new Random(seed * 0x9E3779B97F4A7C15L);
@@ -236,6 +237,9 @@ final class QueueHistory {
         if (isRough && happens(200)) {
             client.hangsUntilMs = ms + TIMEOUT_MS + 2_000;
         }
+        if (isRough && happens(300)) {
+            crashLoopUntilMs = ms + 1_000;
+        }
         if (isRough && happens(150)) {
             partition.deleteBelow(partition.endOffset() - random.nextInt(30));
             queue().onLogStart(partition.id, happens(2) ? partition.startOffset() : 0);
@@ -350,6 +354,9 @@ final class QueueHistory {
             }
         }
         letters.forEach(letter -> outbox.add(new Waiting(log.size(), () -> bury(letter))));
+        if (deliveries.stream().anyMatch(Delivery::isReserved) && happens(2)) {
+            failOver(); // while only the reservation may tell who has the task
+        }
         committed = happens(2) ? committed : log.size();
         while (!outbox.isEmpty()
                 && (outbox.peek().endIndex <= committed
@@ -478,7 +485,11 @@ final class QueueHistory {
     private void work(Client client) {
         if (isRough
                 && hasFaults
-                && client.running.stream().anyMatch(id -> id.offset() % DEADLY == DEADLY - 1)) {
+                && client.running.stream()
+                        .anyMatch(
+                                id ->
+                                        ms < crashLoopUntilMs
+                                                || id.offset() % DEADLY == DEADLY - 1)) {
             kill(client);
             return;
         }
