@@ -536,6 +536,7 @@ class KafkaListenIT {
     @Test
     void settingsAreReadBackAndReplaced() throws Exception {
         String[] given = {
+            "backup.enable=false",
             "compression.type=zstd",
             "flush.messages=1",
             "max.message.bytes=2000000000",
@@ -558,6 +559,9 @@ class KafkaListenIT {
                         2,
                         settings("set", configs("unclean.leader.election.enable=False"))));
         assertThat(ownSettings("set"))
-                .containsExactly("recovery=last-leader", "unclean.leader.election.enable=false");
+                .containsExactly(
+                        "backup.enable=false",
+                        "recovery=last-leader",
+                        "unclean.leader.election.enable=false");
     }
 }

@@ -18,7 +18,10 @@ import org.apache.kafka.common.protocol.Errors;
 final class AlterConfigsHandler {
     /** Settings that Kafka lacks, so that its tools cannot mean to remove them. */
     private static final Set<String> KEPT =
-            Set.of(TopicSetting.FLUSH.key(), TopicSetting.RECOVERY.key());
+            Set.of(
+                    TopicSetting.FLUSH.key(),
+                    TopicSetting.RECOVERY.key(),
+                    TopicSetting.BACKUP_ENABLE.key());
 
     private AlterConfigsHandler() {}
 
