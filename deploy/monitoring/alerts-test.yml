@@ -308,6 +308,10 @@ tests:
         values: 0+60x20
       - series: taffrail_transaction_oldest_age_seconds{instance="slow:9652"}
         values: 0+60x15 905 0x3
+      - series: taffrail_transaction_oldest_age_seconds{instance="patient:9652"}
+        values: 0+60x20
+      - series: taffrail_transaction_max_timeout_seconds{instance="patient:9652"}
+        values: 3600x20
     promql_expr_test:
       - expr: ALERTS{alertname="TaffrailTransactionStuck", alertstate="firing"}
         eval_time: 16m

@@ -257,7 +257,9 @@ groups:
           manual: docs/operate/alerts.md#taffrailbudgetnearlyspent
 
       - alert: TaffrailTransactionStuck
-        expr: taffrail_transaction_oldest_age_seconds > 15 * 60
+        expr: >-
+          taffrail_transaction_oldest_age_seconds > 15 * 60
+          unless taffrail_transaction_oldest_age_seconds <= taffrail_transaction_max_timeout_seconds
         for: 1m
         labels:
           severity: critical

@@ -87,7 +87,10 @@ public final class Broker implements AutoCloseable {
         metrics.watch(held.compaction());
         metrics.watch(held.producers());
         metrics.watch(
-                new TransactionMetrics(held.replicas()::leadersInTransactions, setting.clock()));
+                new TransactionMetrics(
+                        held.replicas()::leadersInTransactions,
+                        setting.clock(),
+                        config.limits().groups().transactionMs()));
     }
 
     /** Returns the replicas, for tests that inspect their logs. */

@@ -14,9 +14,11 @@ import java.util.stream.Stream;
 final class TransactionMetrics {
     private final Supplier<List<PartitionLeader>> leaders;
     private final Clock clock;
+    private final long maxTimeoutMs;
 
     /** Creates the metrics of {@code leaders}, the partitions that have open transactions. */
-    TransactionMetrics(Supplier<List<PartitionLeader>> leaders, Clock clock) {
+    TransactionMetrics(Supplier<List<PartitionLeader>> leaders, Clock clock, long maxTimeoutMs) {
+        this.maxTimeoutMs = maxTimeoutMs;
         this.leaders = leaders;
         this.clock = clock;
     }
@@ -29,6 +31,10 @@ final class TransactionMetrics {
         Gauge.builder("taffrail.transaction.oldest.age", this::oldestAgeSeconds)
                 .description(
                         "Age of the oldest open transaction in the partitions that this broker leads, or 0")
+                .baseUnit("seconds")
+                .register(registry);
+        Gauge.builder("taffrail.transaction.max.timeout", () -> maxTimeoutMs / 1_000.0)
+                .description("Longest time for which this broker lets a transaction stay open")
                 .baseUnit("seconds")
                 .register(registry);
     }

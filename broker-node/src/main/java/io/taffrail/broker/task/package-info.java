@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * Decisions of the coordinator about work queues: which task goes to which worker, and what is
- * stored. Pure. The rules Q1 to Q16 are in {@code docs/internals/queue-rules.md}.
+ * stored. Pure. The rules are in {@code docs/internals/queue-rules.md}.
  *
  * <p>The state is ahead of the log. Its owner appends {@link
  * io.taffrail.broker.task.Queues#takeRecords} in order, and passes on no answer, delivery or dead
