@@ -202,6 +202,7 @@ final class KafkaDriver implements Client {
 
         @Override
         public void close() {
+            producer.abortTransaction(); // otherwise, closing waits 30 s for an empty one
             producer.close();
         }
     }
