@@ -135,8 +135,8 @@ public final class StoreAdmission {
                 && (!tiers.backups().points().isEmpty() || tiers.backups().keepsOrigin())) {
             throw new StoreException(
                     StoreException.Kind.REFUSED,
-                    store.location()
-                            + " is not the store that has the cluster's recovery points. Mount that, or correct tier.store. To give those points up and begin again here, run 'taffrail backup now --new-store'");
+                    "it lacks the cluster's recovery points. Mount the right store, correct tier.store, or give those points up with 'taffrail backup now --new-store'. The store is "
+                            + store.location());
         }
         UUID storeId = access.ids().get();
         StoreMarker.create(store, storeId);

@@ -6,6 +6,7 @@ import io.taffrail.api.v1.ListRecoveryPointsResponse;
 import io.taffrail.model.tier.BackupPoint;
 import java.io.IOException;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -126,7 +127,7 @@ public record Series(UUID clusterId, List<BackupPoint> points, List<UUID> succes
 
     /** Lets a time in whole seconds cover that second, as lists show the points. */
     private static boolean isAfter(BackupPoint point, Instant time) {
-        return (time.getNano() == 0
+        return (time.equals(time.truncatedTo(ChronoUnit.SECONDS))
                         ? Instant.ofEpochSecond(point.seconds())
                         : Instant.ofEpochMilli(point.timeMs()))
                 .isAfter(time);
