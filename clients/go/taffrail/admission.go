@@ -227,9 +227,9 @@ func (t *topic) refusal(s *submission) *Error {
 		return err
 	case s.pinned && (s.partition < 0 || s.partition >= t.partitions):
 		return newError(codes.NotFound, "UNKNOWN_TOPIC", "topic %s has no partition %d", t.name, s.partition)
-	case s.dueMs > 0 && t.retentionMs > 0 && s.dueMs-time.Now().UnixMilli() > t.retentionMs:
+	case s.dueMs > 0 && t.retentionMs > 0 && s.dueMs-time.Now().UnixMilli() > t.retentionMs-t.retentionMs/100: // leaves time to run it
 		return newError(codes.InvalidArgument, "INVALID_CONFIG",
-			"topic %s deletes records after %d ms, before this job is due: raise its retention.ms", t.name, t.retentionMs)
+			"topic %s deletes records after %d ms, too early for this job: raise its retention.ms", t.name, t.retentionMs)
 	}
 	return nil
 }

@@ -58,5 +58,5 @@ func TestAQueueIsPausedAndLimited(t *testing.T) {
 func TestAJobThatRetentionWouldDeleteIsRefused(t *testing.T) {
 	client, topic := withTopic(t)
 	must(client.Send(t.Context(), topic, Record{}.WithDeliverAfter(6*24*time.Hour)))
-	expectMessage(t, errorOf(client.Send(t.Context(), topic, Record{}.WithDeliverAfter(8*24*time.Hour))), "raise its retention.ms")
+	expectMessage(t, errorOf(client.Send(t.Context(), topic, Record{}.WithDeliverAfter(7*24*time.Hour))), "raise its retention.ms")
 }

@@ -182,8 +182,9 @@ export function shifted({ topic, partition, offset }: Stored, index: number): St
 }
 
 function refusal(topic: Topic, size: number, partition: number | undefined, dueMs?: number): TaffrailError | undefined {
-  if (dueMs && dueMs - Date.now() > topic.retentionMs) {
-    const message = `topic ${topic.name} deletes records after ${topic.retentionMs} ms, before this job is due: raise its retention.ms`;
+  // The last hundredth of the retention leaves time to run the job.
+  if (dueMs && dueMs - Date.now() > topic.retentionMs * 0.99) {
+    const message = `topic ${topic.name} deletes records after ${topic.retentionMs} ms, too early for this job: raise its retention.ms`;
     return new TaffrailError(message, "INVALID_ARGUMENT", "INVALID_CONFIG");
   }
   if (size > topic.maxBytes) {

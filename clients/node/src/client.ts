@@ -490,7 +490,8 @@ export class Client implements AsyncDisposable {
   /** Describes a job of a work queue, in any state. */
   async describeTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskDescription> {
     check.name("the queue", queue);
-    return (await this.call(QueueService.method.listTasks, { queue, tasks: [nameOf(job)] }, given)).tasks[0];
+    const { tasks } = await this.call(QueueService.method.listTasks, { queue, tasks: [nameOf(job)] }, given);
+    return tasks[0] as TaskDescription;
   }
 
   /** Returns the first unfinished jobs of a work queue. */
@@ -531,7 +532,7 @@ export class Client implements AsyncDisposable {
   async #changeTask(queue: string, action: TaskAction, job: Job, given?: options.Abortable): Promise<TaskChange> {
     check.name("the queue", queue);
     const request = { queue, action, tasks: [nameOf(job)] };
-    return (await this.call(QueueService.method.changeTasks, request, given)).results[0];
+    return (await this.call(QueueService.method.changeTasks, request, given)).results[0] as TaskChange;
   }
 
   /** Lets a work queue deliver no tasks until it is resumed. Running ones continue. */

@@ -42,5 +42,5 @@ test("a queue is paused and limited", { skip: !node }, async (t) => {
 test("a job that retention would delete is refused", { skip: !node }, async (t) => {
   const { client, topic } = await scene(t);
   await client.send(topic, { value: "in time", deliverAfter: "6d" });
-  await assert.rejects(client.send(topic, { value: "late", deliverAfter: "8d" }), /raise its retention.ms/);
+  await assert.rejects(client.send(topic, { value: "late", deliverAfter: "7d" }), /raise its retention.ms/);
 });

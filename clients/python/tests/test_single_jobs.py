@@ -55,5 +55,5 @@ class SingleJobsTest(ConsumerCase):
     def test_a_job_that_retention_would_delete_is_refused(self):
         for _ in range(2):  # before and after the topic is known
             with self.assertRaisesRegex(taffrail.TaffrailError, "raise its retention.ms"):
-                self.judge.send(self.topic, "late", deliver_after="8d")
+                self.judge.send(self.topic, "late", deliver_after="7d")
             self.judge.send(self.topic, "in time", deliver_after="6d").result()

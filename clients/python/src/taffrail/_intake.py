@@ -165,10 +165,10 @@ def _refusal(topic: Topic, entry: Entry) -> TaffrailError | None:
     if partition is not None and not 0 <= partition < topic.partition_count:
         message = f"topic {topic.name} has no partition {partition}"
         return TaffrailError(message, "NOT_FOUND", "UNKNOWN_TOPIC")
-    if extra and extra.due_ms - time.time() * 1000 > topic.retention_ms:
+    if extra and extra.due_ms - time.time() * 1000 > topic.longest_delay_ms:
         message = (
             f"topic {topic.name} deletes records after {topic.retention_ms} ms, "
-            "before this job is due: raise its retention.ms"
+            "too early for this job: raise its retention.ms"
         )
         return TaffrailError(message, "INVALID_ARGUMENT", "INVALID_CONFIG")
     return None

@@ -109,7 +109,7 @@ class Producer:
             topic is None
             or topic.gone
             or entry.size > topic.max_bytes
-            or (due_ms and due_ms - time_ns() // 1_000_000 > topic.retention_ms)
+            or (due_ms and due_ms - time_ns() // 1_000_000 > topic.longest_delay_ms)
             or (partition is not None and not 0 <= partition < topic.partition_count)
             or spent > sender.allowance
             or not sender.accepting

@@ -28,6 +28,11 @@ class Topic:
     filling: Batch | None = None  # their batch
     writers: dict[int, "Writer"] = field(default_factory=dict)
 
+    @property
+    def longest_delay_ms(self) -> float:
+        """The rest of the retention leaves time to run the job."""
+        return self.retention_ms * 0.99
+
 
 @dataclass(eq=False)
 class Writer:

@@ -338,13 +338,14 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     private boolean expiresEarly(ProducerRecord record, TopicInfo topic) {
         return record.deliverAt().isPresent()
                 && record.deliverAt().get().toEpochMilli() - clock.wallMs()
-                        > topic.retentionMs().orElse(Long.MAX_VALUE);
+                        > topic.retentionMs().orElse(Long.MAX_VALUE)
+                                * 0.99; // leaves time to run it
     }
 
     private static TaffrailException earlyExpiry(TopicInfo topic) {
         return TaffrailException.of(
                 LogError.INVALID_CONFIG,
-                "topic %s deletes records after %d ms, before this job is due: raise its retention.ms"
+                "topic %s deletes records after %d ms, too early for this job: raise its retention.ms"
                         .formatted(topic.topic(), topic.retentionMs().orElseThrow()));
     }
 

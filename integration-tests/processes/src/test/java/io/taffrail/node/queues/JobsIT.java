@@ -335,7 +335,7 @@ class JobsIT {
 
     @Test
     void aJobThatRetentionWouldDeleteIsRefused() {
-        assertThatThrownBy(() -> send(record("late").withDeliverAfter(Duration.ofDays(8))))
+        assertThatThrownBy(() -> send(record("late").withDeliverAfter(Duration.ofDays(7))))
                 .hasMessageContaining("raise its retention.ms");
         assertThat(send(record("in time").withDeliverAfter(Duration.ofDays(6))).offset()).isZero();
     }
