@@ -43,11 +43,12 @@ record DeliveryTime(long dueMs, Optional<String> defect) {
 
     /**
      * Returns the time of a redriven letter. Ignores a malformed one, with which it could never
-     * run.
+     * run, and that of a job which has run early.
      */
     static DeliveryTime ofLetter(TaskContent content, OptionalLong retentionMs, long nowMs) {
         return content.header(HEADER)
                 .or(() -> content.header(HEADER_IN_LETTER))
+                .filter(any -> LetterHeaders.attempts(content).orElse(0) == 0)
                 .flatMap(DeliveryTime::parse)
                 .map(dueMs -> within(retentionMs, content, dueMs, nowMs))
                 .orElse(AT_ONCE);

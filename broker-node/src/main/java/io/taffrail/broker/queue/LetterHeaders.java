@@ -51,10 +51,14 @@ final class LetterHeaders {
         return text(letter, TIMESTAMP).map(Longs::tryParse);
     }
 
+    static Optional<Integer> attempts(TaskContent letter) {
+        return text(letter, ATTEMPTS).map(Ints::tryParse);
+    }
+
     static void describe(TaskContent letter, String topic, TaskDescription.Builder job) {
         origin(letter, topic).ifPresent(job::setName);
         if (job.getState() == TaskState.TASK_STATE_DEAD) {
-            text(letter, ATTEMPTS).map(Ints::tryParse).ifPresent(job::setAttempts);
+            attempts(letter).ifPresent(job::setAttempts);
         }
         if (job.getLastError().isEmpty()) {
             text(letter, ERROR)

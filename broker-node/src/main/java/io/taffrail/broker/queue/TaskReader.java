@@ -178,7 +178,10 @@ final class TaskReader {
         private Answer records(ReadResponse response) {
             long nowMs = clock.wallMs();
             boolean isRedriven = topic.topic().name().equals(settings.deadTopic());
-            OptionalLong retentionMs = QueueTopics.retentionMs(topic, defaults);
+            // The setting may have changed while the read was waiting.
+            OptionalLong retentionMs =
+                    QueueTopics.retentionMs(
+                            cluster.image().topic(topic.topic().topicId()).orElse(topic), defaults);
             List<TaskRecord> records = new ArrayList<>(response.getRecordsCount());
             for (ConsumedRecord record : response.getRecordsList()) {
                 TaskContent content = new TaskContent(topic.topic().name(), record);

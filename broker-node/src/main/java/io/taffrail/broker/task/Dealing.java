@@ -27,6 +27,7 @@ final class Dealing {
     private final Reservations reservations;
     private final InheritedReservations inherited;
     private final Throttle throttle = new Throttle();
+    private boolean isTurnOfACursor;
 
     Dealing(
             TaskTable table,
@@ -189,7 +190,7 @@ final class Dealing {
         NavigableSet<Hand> open = new TreeSet<>(Hand.LEAST_LOADED);
         hands.stream().filter(hand -> hasRoom(hand.seat)).forEach(open::add);
         while (!open.isEmpty() && throttle.allowsATask()) {
-            Task task = table.nextFor(open.first().seat.worker);
+            Task task = nextFor(open.first().seat.worker);
             if (task == null) {
                 if (!feeding.openNext()) {
                     open.pollFirst();
@@ -200,6 +201,21 @@ final class Dealing {
                 offer(task, open, nowMs);
             }
         }
+    }
+
+    /**
+     * Lets unread records take turns with the scheduled jobs that are due, which would starve them
+     * (Q1).
+     */
+    private Task nextFor(Worker worker) {
+        Task task = table.nextFor(worker);
+        boolean isScheduled = task != null && task.scheduledMs > 0 && task.grant.equals(Grant.NONE);
+        if (isScheduled && isTurnOfACursor && feeding.openNext() && table.hasReadyNewTask()) {
+            isTurnOfACursor = false;
+            return table.newest();
+        }
+        isTurnOfACursor |= isScheduled;
+        return task;
     }
 
     private void offer(Task task, NavigableSet<Hand> open, long nowMs) {

@@ -80,7 +80,7 @@ final class Settlements {
         if (outcome instanceof Outcome.Retry retry) {
             table.retry(task, shortened(retry.error()), retry.delayMs());
         } else if (outcome instanceof Outcome.Postpone postpone) {
-            table.postpone(task, postpone.delayMs());
+            table.postpone(task, "the handler has postponed it", postpone.delayMs());
         } else if (outcome instanceof Outcome.Reject reject) {
             table.reject(task, shortened(reject.error()));
         } else {

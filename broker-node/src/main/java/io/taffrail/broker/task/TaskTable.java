@@ -395,6 +395,11 @@ final class TaskTable {
         return newest != null && newest.grant.equals(Grant.NONE) && lists.isReady(newest);
     }
 
+    /** Returns the task that was opened last. */
+    Task newest() {
+        return newest;
+    }
+
     int readySuspectCount() {
         return lists.readySuspectCount();
     }
@@ -503,7 +508,7 @@ final class TaskTable {
     private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
         if (settings.allowsMoreThan(task.attempts)) {
             task.state = state;
-            explain(task, memory.tasks().mayGrowBy(1) ? error : ""); // Q24
+            explainIfRoom(task, error);
             pause(task, delayMs);
             store(task);
         } else {
@@ -526,12 +531,13 @@ final class TaskTable {
 
     /** Ends an attempt that does not count. */
     void release(Task task) {
-        postpone(task, OptionalLong.of(0));
+        postpone(task, task.error, OptionalLong.of(0));
     }
 
     /** Does the same, and lets the next attempt wait for {@code delayMs}, or the back-off. */
-    void postpone(Task task, OptionalLong delayMs) {
+    void postpone(Task task, String cause, OptionalLong delayMs) {
         detach(task);
+        explainIfRoom(task, cause);
         task.state = State.WAITING;
         pause(task, delayMs);
         task.attempts--;
@@ -560,6 +566,10 @@ final class TaskTable {
         task.dueMs = 0;
         explain(task, error);
         store(task);
+    }
+
+    private void explainIfRoom(Task task, String error) {
+        explain(task, memory.tasks().mayGrowBy(1) ? error : ""); // Q24
     }
 
     private void explain(Task task, String error) {

@@ -8,6 +8,7 @@ import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.Header;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -71,5 +72,18 @@ class DeliveryTimeTest {
                 .contains("retention.ms (9) of topic mail");
         assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(9), NOW_MS + 10).defect())
                 .isEmpty();
+    }
+
+    @Test
+    void aJobThatHasRunEarlyDoesNotWaitAgain() {
+        TaskContent letter =
+                new TaskContent(
+                        "mail",
+                        with(DeliveryTime.HEADER_IN_LETTER, NOW_MS + 10).record().toBuilder()
+                                .mergeFrom(with(LetterHeaders.ATTEMPTS, 1).record())
+                                .build());
+
+        assertThat(DeliveryTime.ofLetter(letter, OptionalLong.of(9), NOW_MS))
+                .isEqualTo(new DeliveryTime(0, Optional.empty()));
     }
 }

@@ -7,6 +7,7 @@ import io.taffrail.broker.task.Job.Action;
 import io.taffrail.broker.task.Job.State;
 import io.taffrail.broker.task.QueueDriver.Client;
 import io.taffrail.model.LogPosition;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -95,6 +96,30 @@ class JobsTest {
         assertThat(worker.offsets()).containsExactly(3L, 0L);
         assertThat(driver.log.subList(written, driver.log.size()))
                 .noneMatch(QueueRecord.OfRange.class::isInstance);
+    }
+
+    @Test
+    void dueJobsTakeTurnsWithOthers() {
+        Client worker = driver.join(1);
+        schedule(100, 1_000);
+        driver.pass(1_000);
+        driver.append(0, 0, 0);
+        List<Long> order = new ArrayList<>();
+        while (order.size() < 8) {
+            order.addAll(worker.offsets());
+            worker.settle(DONE);
+        }
+
+        assertThat(order).containsExactly(0L, 100L, 1L, 101L, 2L, 102L, 3L, 4L);
+    }
+
+    @Test
+    void aPostponedJobSaysSo() {
+        Client worker = driver.join(1);
+        driver.append(0);
+        worker.settle(new Outcome.Postpone(OptionalLong.of(HOUR_MS)));
+
+        assertThat(job(driver.topic, 0).error()).contains("postponed");
     }
 
     @Test

@@ -92,6 +92,12 @@ final class ResetCommand implements Callable<Integer> {
                 .anyMatch(each -> each.offset() < each.previousOffset())) {
             streams.err().warn("records from the new offsets on run again, even if they are done");
         }
+        if (!to.equals(StartFrom.earliest())
+                && Reply.values(results).stream().anyMatch(each -> each.dropped() > 0)) {
+            streams.err()
+                    .warn(
+                            "unfinished jobs before the new offsets do not run, not even scheduled ones, unless you reset to an earlier position");
+        }
         if (dryRun) {
             streams.err().println("dry run: nothing was changed");
         }

@@ -251,7 +251,10 @@ class QueuesIT {
             assertThat(deadLetters(3).get(2))
                     .containsEntry("taffrail-origin-topic", name)
                     .containsEntry("taffrail-origin-offset", "1");
-            assertThat(queue("describe").err()).contains(name + ".dead -p 0 --from 2 --until-end");
+            assertThat(queue("describe").err()).contains("queue tasks QUEUE --state dead");
+            assertThat(queue("tasks", "--state", "dead").out())
+                    .contains(name + "/0/1")
+                    .doesNotContain(name + "/0/0");
             assertThat(described())
                     .returns(OptionalLong.of(1), QueueDescription::deadLetters)
                     .returns(OptionalLong.of(0), QueueDescription::unread)
@@ -456,7 +459,7 @@ class QueuesIT {
             assertThat(text(held)).isEqualTo("a#1");
             assertThat(queue("reset", "--to", "earliest", "--dry-run").err()).contains("run again");
             assertThat(queue("reset", "--to", "@2100-01-01T00:00:00Z", "--dry-run").err())
-                    .contains("is in the future")
+                    .contains("is in the future", "not even scheduled ones")
                     .doesNotContain("run again");
             assertThat(queue("reset", "--to", "earliest", "-o", "json").out())
                     .contains("\"droppedCount\":1");
