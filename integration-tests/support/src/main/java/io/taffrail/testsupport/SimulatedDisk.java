@@ -3,15 +3,14 @@ package io.taffrail.testsupport;
 
 import io.taffrail.logstore.files.Directory;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.testsupport.NameChange.Entry;
 import io.taffrail.testsupport.Operation.Kind;
 import java.io.IOException;
-import java.io.InterruptedIOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -385,20 +384,6 @@ public final class SimulatedDisk implements FileSystem {
 
     public void onBeforeWrite(DiskHook hook) {
         hooks.beforeWrite = hook;
-    }
-
-    /** Makes every force take this long. Replaces the hook of {@link #onBeforeForce}. */
-    public void setForceDelay(Duration delay) {
-        onBeforeForce(delay.isZero() ? DiskHook.NONE : path -> sleep(delay));
-    }
-
-    private static void sleep(Duration delay) throws IOException {
-        try {
-            Thread.sleep(delay.toMillis());
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted in a slow force");
-        }
     }
 
     /** Makes forces of these files return without effect, as if the caller had forgotten them. */
