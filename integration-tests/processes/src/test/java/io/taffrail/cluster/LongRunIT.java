@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster;
 
+import static io.taffrail.cluster.ReminderTraffic.REMINDERS;
 import static io.taffrail.cluster.StorageTraffic.HISTORY;
+import static io.taffrail.cluster.StorageTraffic.QUIET_TABLE;
 import static io.taffrail.cluster.StorageTraffic.TABLE;
 import static io.taffrail.conformance.PackageTraffic.DEAD_JOBS;
 import static io.taffrail.conformance.PackageTraffic.EVENTS;
@@ -21,9 +23,12 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.conformance.PackageTraffic;
 import io.taffrail.gateway.KafkaTraffic;
+import io.taffrail.gateway.KafkaTransactionTraffic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -47,6 +52,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -57,7 +63,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * All features at once on three secured nodes, which begin as the released build. After the
  * upgrade, faults follow each other for {@code -Dsoak.minutes} (60), and at least until each has
- * happened. {@code -Dtest.slice} determines their order.
+ * happened. Then a new cluster is restored from the backups. {@code -Dtest.slice} determines their
+ * order.
  */
 class LongRunIT {
     private static final int NODES = 3;
@@ -75,6 +82,7 @@ class LongRunIT {
     private SecurityFiles security;
     private ClusterProcesses cluster;
     private Observer observer;
+    private String password; // of the user "shop", after its name
     private int rounds;
 
     @Test
@@ -87,26 +95,40 @@ class LongRunIT {
         security = SecurityFiles.create(folder);
         Path small = Files.createDirectories(folder.resolve("node-" + ON_SMALL_DISK + "/data"));
         Mount disk = Mount.tmpfs(small, 400_000_000);
+        ClusterContent content;
+        TaskName pending;
         try (disk;
                 ClusterProcesses started =
                         ClusterProcesses.start(folder, options(), node -> node.use(released));
-                Observer watching = new Observer(started, security.administrator());
-                Traffic traffic = new Traffic()) {
+                Observer watching = new Observer(started, security.administrator())) {
             cluster = started;
             observer = watching;
             upgrade();
             Instant upgraded = Instant.now();
             createTopicsAndRules();
+            Usage usage = runTraffic(packages);
+            requireAgedTopics();
+            usage.requireFlat();
+
+            pending = endRetentionAndSchedule();
+            content = contentOf(cluster);
+            operate(cluster, "backup", "now");
+            operate(cluster, "backup", "verify");
+            assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
+        }
+        requireRestored(content, pending);
+    }
+
+    private Usage runTraffic(PackageTraffic packages) throws Exception {
+        try (Traffic traffic = new Traffic()) {
             StorageTraffic storage = startClients(traffic, packages);
             Usage usage = runFaults(traffic);
-
             traffic.finish();
             requireFewRepetitions(traffic.book());
-            requireFinishedQueue();
-            requireAgedTopics();
+            requireFinishedQueue(JOBS);
+            requireFinishedQueue(REMINDERS);
             storage.requireCompacted();
-            usage.requireFlat();
-            assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
+            return usage;
         }
     }
 
@@ -130,6 +152,8 @@ class LongRunIT {
         return List.of(
                 "tier.store=" + store(),
                 "tier.sweep.interval.ms=60000",
+                "backup.interval.ms=10000",
+                "backup.retention.ms=60000",
                 "scrub.interval.ms=200",
                 "kafka.listen=" + kafkaAddresses.computeIfAbsent(node, id -> FreePorts.next()));
     }
@@ -170,7 +194,14 @@ class LongRunIT {
 
     private void createTopicsAndRules() {
         String retentionMs = Long.toString(RETENTION.toMillis());
-        for (String name : List.of(EVENTS, PAYMENTS, JOBS, KafkaTraffic.TOPIC)) {
+        for (String name :
+                List.of(
+                        EVENTS,
+                        PAYMENTS,
+                        JOBS,
+                        REMINDERS,
+                        KafkaTraffic.TOPIC,
+                        KafkaTransactionTraffic.TOPIC)) {
             create(name, 6, Map.of("retention.ms", retentionMs));
         }
         create(DEAD_JOBS, 1, Map.of("retention.ms", retentionMs));
@@ -185,7 +216,19 @@ class LongRunIT {
                         "true",
                         "local.retention.ms",
                         "1000"));
-        admin().createQueue(JOBS, QueueSettings.of(JOBS), StartFrom.earliest()).join();
+        create(QUIET_TABLE, 1, Map.of("cleanup.policy", "compact"));
+        for (String queue : List.of(JOBS, REMINDERS)) {
+            admin().createQueue(queue, QueueSettings.of(queue), StartFrom.earliest()).join();
+        }
+        password =
+                operate(
+                                cluster, "user", "create", "shop", "--read", "*", "--write", "*",
+                                "--group", "*", "--work", REMINDERS)
+                        .strip();
+        admin().alterAccess(
+                        AccessChange.add(
+                                AccessRule.parse("user:shop", "alter", "group:" + REMINDERS)))
+                .join();
         for (String principal : List.of("cert:service", "token:kafka")) {
             admin().alterAccess(
                             AccessChange.add(
@@ -194,6 +237,30 @@ class LongRunIT {
                                     AccessRule.parse(principal, "read", "group:*")))
                     .join();
         }
+    }
+
+    /** Runs a command as the administrator, and returns its output. */
+    private String operate(ClusterProcesses on, Object... words) {
+        Credentials files = security.administrator();
+        return new Operator(on)
+                .done(
+                        Operator.arguments(
+                                List.of(words),
+                                "--tls-ca",
+                                files.tlsCa().orElseThrow(),
+                                "--tls-cert",
+                                files.tlsCert().orElseThrow(),
+                                "--tls-key",
+                                files.tlsKey().orElseThrow()))
+                .out();
+    }
+
+    private ClientSettings asUser(ClusterProcesses of) {
+        return ClientSettings.of(of.bootstrap())
+                .withCredentials(
+                        Credentials.NONE
+                                .withCa(security.node().tlsCa().orElseThrow())
+                                .withToken(password));
     }
 
     private void create(String name, int partitions, Map<String, String> settings) {
@@ -206,13 +273,18 @@ class LongRunIT {
     private StorageTraffic startClients(Traffic traffic, PackageTraffic packages) throws Exception {
         Credentials service = security.authority().issueClient("service");
         packages.start(traffic, cluster.bootstrap(), service);
-        KafkaTraffic.start(
-                traffic,
+        String kafka =
                 kafkaAddresses.values().stream()
                         .map(HostPort::toString)
-                        .collect(Collectors.joining(",")),
-                service.tlsCa().orElseThrow(),
+                        .collect(Collectors.joining(","));
+        Path ca = service.tlsCa().orElseThrow();
+        KafkaTraffic.start(
+                traffic,
+                kafka,
+                ca,
                 security.token("kafka", Instant.now().plus(Duration.ofDays(1))));
+        KafkaTransactionTraffic.start(traffic, kafka, ca, password);
+        ReminderTraffic.start(traffic, asUser(cluster));
         TaffrailClient client = TaffrailClient.connect(settings(service));
         traffic.closeLater(client::close);
         StorageTraffic storage = new StorageTraffic(traffic, client);
@@ -332,7 +404,15 @@ class LongRunIT {
         System.err.println(book.counts());
         assertThat(book.counts())
                 .containsOnlyKeys(
-                        EVENTS, PAYMENTS, JOBS, DEAD_JOBS, KafkaTraffic.TOPIC, TABLE, HISTORY)
+                        EVENTS,
+                        PAYMENTS,
+                        JOBS,
+                        DEAD_JOBS,
+                        REMINDERS,
+                        KafkaTraffic.TOPIC,
+                        KafkaTransactionTraffic.TOPIC,
+                        TABLE,
+                        HISTORY)
                 .allSatisfy(
                         (topic, count) ->
                                 assertThat(20 * count.repetitions())
@@ -340,13 +420,13 @@ class LongRunIT {
                                         .isLessThan(count.records()));
     }
 
-    private void requireFinishedQueue() throws Exception {
+    private void requireFinishedQueue(String queue) throws Exception {
         Deadline.await(
-                "the queue has no open tasks",
+                queue + " has no open tasks",
                 () ->
-                        admin().describeQueue(JOBS).join().partitions().stream()
+                        admin().describeQueue(queue).join().partitions().stream()
                                 .allMatch(partition -> partition.open() == 0));
-        assertThat(admin().describeQueue(JOBS).join().expiredTotal()).isZero();
+        assertThat(admin().describeQueue(queue).join().expiredTotal()).isZero();
     }
 
     /** Proves that retention has deleted records, and that a reader has needed the object store. */
@@ -363,5 +443,49 @@ class LongRunIT {
             downloaded += node.process().metric("taffrail_tier_downloaded_bytes_total");
         }
         assertThat(downloaded).as("bytes from the object store").isPositive();
+    }
+
+    /** Keeps all records from now on, and returns a job that is due tomorrow. */
+    private TaskName endRetentionAndSchedule() throws Exception {
+        for (TopicSummary topic : admin().listTopics().join()) {
+            admin().alterTopicConfig(topic.topic(), Map.of(), Set.of("retention.ms")).join();
+        }
+        operate(cluster, "backup", "now"); // outlasts a deletion that has begun
+        try (TaffrailClient client = TaffrailClient.connect(asUser(cluster))) {
+            return TaskName.of(
+                    client.newProducer()
+                            .send(
+                                    ProducerRecord.of(REMINDERS, "key", "tomorrow")
+                                            .withDeliverAt(Instant.now().plus(Duration.ofDays(1))))
+                            .join());
+        }
+    }
+
+    private ClusterContent contentOf(ClusterProcesses of) throws Exception {
+        try (TaffrailClient client = TaffrailClient.connect(asUser(of))) {
+            return ClusterContent.of(client, Set.of(TABLE, QUIET_TABLE));
+        }
+    }
+
+    /** Restores three new nodes, and reads them with the old password. */
+    private void requireRestored(ClusterContent content, TaskName pending) throws Exception {
+        Path home = folder.resolve("restored");
+        ClusterOptions options =
+                ClusterOptions.combined(NODES)
+                        .with(security.settings().toArray(String[]::new))
+                        .with("tier.store=" + store());
+        try (ClusterProcesses restored = ClusterProcesses.start(home, options);
+                TaffrailClient client = TaffrailClient.connect(asUser(restored))) {
+            operate(restored, "cluster", "restore", "--take-over", "--yes");
+
+            assertThat(content.records()).containsKeys(EVENTS, HISTORY, TABLE, REMINDERS);
+            assertThat(content.offsets()).isNotEmpty();
+            ClusterContent copy = contentOf(restored);
+            assertThat(copy.records()).isEqualTo(content.records());
+            assertThat(copy.offsets()).isEqualTo(content.offsets());
+            assertThat(client.admin().describeTask(REMINDERS, pending).join().state())
+                    .isIn(TaskState.UNREAD, TaskState.DELAYED);
+            assertThat(LoggedErrors.since(Instant.EPOCH, home)).isEmpty();
+        }
     }
 }

@@ -23,11 +23,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Load on a compacted and on a tiered topic, and a reader of dead letters. Each has one partition.
+ * Load on a compacted and on a tiered topic, a table that falls quiet, and a reader of dead
+ * letters. Each has one partition.
  */
 final class StorageTraffic {
     static final String TABLE = "table";
     static final String HISTORY = "history";
+    static final String QUIET_TABLE = "quiet-table";
 
     private static final Duration PAUSE = Duration.ofMillis(200);
     private static final int KEYS = 50;
@@ -48,6 +50,7 @@ final class StorageTraffic {
     }
 
     void start() {
+        fillQuietTable();
         traffic.send("producer of the table", PAUSE, this::changeTable);
         traffic.send("producer of the history", PAUSE, step -> send(HISTORY, "key"));
         follow(TABLE, Duration.ofSeconds(2), this::note);
@@ -88,7 +91,24 @@ final class StorageTraffic {
         }
     }
 
+    /** Writes each key ten times, deletes all, and writes one again. */
+    private void fillQuietTable() {
+        for (int step = 0; step < 10 * KEYS; step++) {
+            producer.send(ProducerRecord.of(QUIET_TABLE, "key-" + step % KEYS, "value-" + step))
+                    .join();
+        }
+        for (int key = 0; key < KEYS; key++) {
+            producer.send(ProducerRecord.of(QUIET_TABLE, ("key-" + key).getBytes(UTF_8), null))
+                    .join();
+        }
+        producer.send(ProducerRecord.of(QUIET_TABLE, "key-0", "last")).join();
+    }
+
     void requireCompacted() throws Exception {
+        assertThat(read(QUIET_TABLE, StartFrom.earliest()))
+                .as("records of a table that fell quiet")
+                .extracting(ConsumerRecord::valueText)
+                .containsExactly("last");
         List<ConsumerRecord> records = read(TABLE, StartFrom.earliest());
         assertThat(records.get(records.size() - 1).offset())
                 .as("last offset of a compacted topic")

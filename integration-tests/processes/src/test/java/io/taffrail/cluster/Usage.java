@@ -35,7 +35,14 @@ final class Usage {
             add("disk" + ofNode, 16 * MIB, sum(node.data().toFile(), File::length));
             add("files" + ofNode, 100, sum(node.data().toFile(), file -> 1));
         }
-        add("object store", MIB, sum(store.toFile(), File::length));
+        long backups = sum(store.resolve("backups").toFile(), File::length);
+        add("backups", 16 * MIB, backups);
+        add(
+                "tiered topics",
+                MIB,
+                Stream.of(store.toFile().listFiles((any, name) -> !name.equals("backups")))
+                        .mapToLong(file -> sum(file, File::length))
+                        .sum());
     }
 
     private void add(String name, long noise, long value) {

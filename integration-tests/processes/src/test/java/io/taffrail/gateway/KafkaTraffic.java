@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
 /** Load from Kafka's Java client, with TLS and a token: a producer and a member of a group. */
@@ -46,17 +47,22 @@ public final class KafkaTraffic {
                         3_000);
         traffic.closeLater(member);
         member.subscribe(List.of(TOPIC));
+        receive(traffic, "Kafka's consumer", member);
+    }
+
+    static void receive(Traffic traffic, String name, KafkaConsumer<String, String> member) {
         traffic.receive(
-                "Kafka's consumer",
+                name,
                 PAUSE,
                 step ->
                         member.poll(PAUSE)
                                 .forEach(
                                         record ->
-                                                book.received(
-                                                        TOPIC,
-                                                        record.value(),
-                                                        record.partition(),
-                                                        record.offset())));
+                                                traffic.book()
+                                                        .received(
+                                                                record.topic(),
+                                                                record.value(),
+                                                                record.partition(),
+                                                                record.offset())));
     }
 }
