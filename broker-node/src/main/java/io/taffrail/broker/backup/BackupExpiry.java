@@ -68,11 +68,15 @@ final class BackupExpiry {
         if (now - commandNanos >= 0 && backups.unfilled().isEmpty()) {
             commandNanos = now + COMMAND_EVERY.toNanos();
             expiry(backups, node.retentionClock().nowMs(retention) - retention.toMillis())
-                    .ifPresent(environment::send);
+                    .ifPresent(this::propose);
         }
         if (!busy && now - sweepNanos >= 0 && trouble.mayTry()) {
             sweep(backups);
         }
+    }
+
+    private void propose(BackupCommand.Builder command) {
+        var unused = environment.send(command); // a later round repeats one that has failed
     }
 
     private Optional<BackupCommand.Builder> expiry(Backups backups, long expiredBeforeMs) {

@@ -153,6 +153,7 @@ final class LogCopy {
         nextOffset = startOffset;
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // read allocates each buffer
     private void add(ByteBuffer entries, Cut cut) {
         if (cut.chunks.isEmpty()) {
             // The log start may lie inside an entry.

@@ -160,8 +160,17 @@ final class PointAttempt {
                         .build();
         ReleaseRequest release = ReleaseRequest.newBuilder().setAttempt(number).build();
         CompletableFuture<?> held = atAll(broker -> calls.hold(broker, hold));
-        return held.handle((all, thrown) -> atAll(broker -> calls.release(broker, release)))
-                .thenCompose(released -> held.thenCompose(all -> released))
+        return held.handle((all, thrown) -> release)
+                .thenCompose(
+                        request -> {
+                            var released =
+                                    atAll(
+                                            broker ->
+                                                    calls.release(
+                                                            broker,
+                                                            request)); // also after a failed hold
+                            return held.thenCompose(all -> released);
+                        })
                 .thenAccept(
                         holds -> {
                             if (!environment.plan().isOneInstant(holds)) {

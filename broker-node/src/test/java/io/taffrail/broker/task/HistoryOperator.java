@@ -55,7 +55,8 @@ final class HistoryOperator {
                                 - 1
                                 - random.nextInt(
                                         Math.min(records.size(), random.nextBoolean() ? 3 : 60)));
-        Job.Action action = Job.Action.values()[random.nextInt(Job.Action.values().length)];
+        List<Job.Action> actions = List.of(Job.Action.values());
+        Job.Action action = actions.get(random.nextInt(actions.size()));
         OptionalInt epoch = OptionalInt.of(record.leaderEpoch());
         Jobs jobs = queue.jobs(now);
         Job job = jobs.find(partition.id, record.offset(), epoch).orElseThrow();

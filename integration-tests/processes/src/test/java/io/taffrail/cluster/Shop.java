@@ -25,6 +25,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.clients.consumer.CloseOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -54,7 +55,7 @@ final class Shop implements AutoCloseable {
     private final ExecutorService threads = Executors.newCachedThreadPool();
     private final List<Future<?>> programs = new ArrayList<>();
     private final Set<Integer> handled = ConcurrentHashMap.newKeySet();
-    private volatile int fed;
+    private final AtomicInteger fed = new AtomicInteger();
     private volatile int limit = Integer.MAX_VALUE;
     private volatile boolean closed;
 
@@ -65,7 +66,7 @@ final class Shop implements AutoCloseable {
         client = TaffrailClient.connect(settings);
         worker = TaffrailClient.connect(settings);
         producer = client.newProducer();
-        fed = present.getOrDefault(MoneyWorker.TRANSFERS, 0);
+        fed.set(present.getOrDefault(MoneyWorker.TRANSFERS, 0));
         programs.add(threads.submit(() -> feed(present)));
         programs.add(threads.submit(this::bank));
         programs.add(threads.submit(this::work));
@@ -75,16 +76,17 @@ final class Shop implements AutoCloseable {
     private Void feed(Map<String, Integer> present) throws InterruptedException {
         while (!closed) {
             TimeUnit.MILLISECONDS.sleep(10);
-            if (fed < limit) {
-                String key = Integer.toString(fed);
+            int next = fed.get();
+            if (next < limit) {
+                String key = Integer.toString(next);
                 send(ProducerRecord.of(TABLE, key, key));
-                send(ProducerRecord.of(TABLE, Integer.toString(fed - KEYS), null));
+                send(ProducerRecord.of(TABLE, Integer.toString(next - KEYS), null));
                 for (String input : INPUTS) {
-                    if (fed >= present.getOrDefault(input, 0)) {
+                    if (next >= present.getOrDefault(input, 0)) {
                         send(ProducerRecord.of(input, key, key));
                     }
                 }
-                fed = fed + 1;
+                fed.set(next + 1);
             }
         }
         return null;
@@ -144,7 +146,7 @@ final class Shop implements AutoCloseable {
                 throw new AssertionError("a program has ended: " + program.get());
             }
         }
-        return fed;
+        return fed.get();
     }
 
     void feedUpTo(int count) {

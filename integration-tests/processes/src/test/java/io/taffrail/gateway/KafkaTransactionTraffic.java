@@ -26,13 +26,12 @@ public final class KafkaTransactionTraffic {
     private static final Duration PAUSE = Duration.ofMillis(300);
     private static final int RECORDS_PER_STEP = 3;
 
-    private final KafkaClients clients;
     private final RecordBook book;
     private final KafkaConsumer<String, String> source;
     private final KafkaProducer<String, String> producer;
 
     private KafkaTransactionTraffic(KafkaClients clients, RecordBook book) {
-        this.clients = clients;
+
         this.book = book;
         this.source = clients.consumer("group.id", "kafka-writers");
         this.producer = clients.producer("transactional.id", "kafka-writer");
@@ -80,7 +79,12 @@ public final class KafkaTransactionTraffic {
             values.forEach(value -> book.answered(value, Outcome.ABORTED));
         }
         producer.beginTransaction();
-        values.forEach(value -> producer.send(new ProducerRecord<>(TOPIC, value, value)));
+        for (String value : values) {
+            var unused =
+                    producer.send(
+                            new ProducerRecord<>(
+                                    TOPIC, value, value)); // a failure fails the commit
+        }
         producer.sendOffsetsToTransaction(
                 Map.of(new TopicPartition(TOPIC, 0), new OffsetAndMetadata(0)),
                 source.groupMetadata());
