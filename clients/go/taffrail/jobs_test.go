@@ -5,9 +5,9 @@ package taffrail
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"strings"
-	"math"
 	"testing"
 	"time"
 

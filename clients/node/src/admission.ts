@@ -181,7 +181,12 @@ export function shifted({ topic, partition, offset }: Stored, index: number): St
   return { topic, partition, offset: offset === undefined ? undefined : offset + index };
 }
 
-function refusal(topic: Topic, size: number, partition: number | undefined, dueMs?: number): TaffrailError | undefined {
+function refusal(
+  topic: Topic,
+  size: number,
+  partition: number | undefined,
+  dueMs?: number,
+): TaffrailError | undefined {
   // The last hundredth of the retention leaves time to run the job.
   if (dueMs && dueMs - Date.now() > topic.retentionMs * 0.99) {
     const message = `topic ${topic.name} deletes records after ${topic.retentionMs} ms, too early for this job: raise its retention.ms`;

@@ -500,7 +500,7 @@ export class Client implements AsyncDisposable {
     const states = statesOf(given);
     const { limit = 100, signal } = given;
     const found: TaskDescription[] = [];
-    for (let pageToken = ""; ; ) {
+    for (let pageToken = ""; ;) {
       const request = { queue, states, pageSize: Math.min(limit - found.length, 500), pageToken };
       const page = await this.call(QueueService.method.listTasks, request, { signal });
       found.push(...page.tasks);
@@ -529,7 +529,12 @@ export class Client implements AsyncDisposable {
     return this.#changeTask(queue, TaskAction.DISCARD, job, given);
   }
 
-  async #changeTask(queue: string, action: TaskAction, job: Job, given?: options.Abortable): Promise<TaskChange> {
+  async #changeTask(
+    queue: string,
+    action: TaskAction,
+    job: Job,
+    given?: options.Abortable,
+  ): Promise<TaskChange> {
     check.name("the queue", queue);
     const request = { queue, action, tasks: [nameOf(job)] };
     return (await this.call(QueueService.method.changeTasks, request, given)).results[0] as TaskChange;

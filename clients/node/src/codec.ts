@@ -53,7 +53,14 @@ function checkFields(record: NewRecord, log: Log): void {
     if (field === "deliverAt" || field === "deliverAfter") continue;
     if ("offset" in record && CONSUMED_FIELDS.includes(field)) continue; // a consumed record is forwarded
     if (record[field as keyof NewRecord] === undefined) continue;
-    ignore(log, "a record", record, field, ["key", "value", "headers", "timestampMs", "deliverAt", "deliverAfter"]);
+    ignore(log, "a record", record, field, [
+      "key",
+      "value",
+      "headers",
+      "timestampMs",
+      "deliverAt",
+      "deliverAfter",
+    ]);
   }
 }
 
@@ -85,8 +92,7 @@ export function prepare(record: NewRecord, log: Log): Prepared {
     log.once("timestampMs is far from the present: it counts as milliseconds since 1970");
   let size = RECORD_OVERHEAD_BYTES + (key?.length ?? 0) + (value?.length ?? 0);
   const dueMs = dueTime(record);
-  if (!record.headers && dueMs === undefined)
-    return { key, value, headers: NO_HEADERS, timeMs, size };
+  if (!record.headers && dueMs === undefined) return { key, value, headers: NO_HEADERS, timeMs, size };
   const headers = headersOf(record, dueMs, log);
   headers.forEach(([name, data]) => (size += HEADER_OVERHEAD_BYTES + name.length + data.length));
   return { key, value, headers, timeMs, size, dueMs };

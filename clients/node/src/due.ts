@@ -17,7 +17,9 @@ export function dueTime({ deliverAt, deliverAfter }: NewRecord): number | undefi
     const delayMs = parse(deliverAfter);
     if (hasTime) throw new TypeError("pass deliverAt or deliverAfter, not both");
     if (delayMs === undefined || !isUsualTime(Date.now() + delayMs))
-      throw new TypeError(`deliverAfter must be a duration such as "90s" or "7d", but is ${String(deliverAfter)}`);
+      throw new TypeError(
+        `deliverAfter must be a duration such as "90s" or "7d", but is ${String(deliverAfter)}`,
+      );
     return Date.now() + delayMs;
   }
   if (hasTime && (!types.isDate(deliverAt) || !isUsualTime(deliverAt.getTime())))

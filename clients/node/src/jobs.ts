@@ -34,7 +34,8 @@ export function statesOf(given: ListTasksOptions): TaskState[] {
 
 export function nameOf(job: Job): { topic: string; partition: number; offset: bigint } {
   const parts = typeof job === "string" ? /^([^/]+)\/(\d{1,9})\/(\d{1,18})$/.exec(job) : null;
-  if (parts) return { topic: parts[1] as string, partition: Number(parts[2]), offset: BigInt(parts[3] as string) };
+  if (parts)
+    return { topic: parts[1] as string, partition: Number(parts[2]), offset: BigInt(parts[3] as string) };
   if (typeof job === "string" || typeof job?.topic !== "string" || !isOffset(job.offset))
     throw new TypeError('the job must be the awaited result of send, or text such as "emails/0/42"');
   check.index("the job's partition", job.partition);

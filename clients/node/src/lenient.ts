@@ -37,7 +37,8 @@ export const file: check.Check = (name, value) => {
 
 /** Warns once of an unknown property. Throws if it only spells an absent one differently. */
 export function ignore(log: Log, owner: string, given: object, key: string, known: string[]): void {
-  if (key === "deliverAt" || key === "deliverAfter") throw new TypeError(`${owner} has no option ${key}: put it in the record`);
+  if (key === "deliverAt" || key === "deliverAfter")
+    throw new TypeError(`${owner} has no option ${key}: put it in the record`);
   const plain = key.replace(/(?<=.)[-_]/g, "").toLowerCase();
   const meant = known.find((each) => each.toLowerCase() === plain && !(each in given));
   if (meant) throw new TypeError(`${owner} has no ${key}: write ${meant}`);

@@ -311,7 +311,9 @@ class Client:
         """Describes a job in any state. `job` is the result of `send`, or text such as "t/0/42"."""
         return run(self._session.jobs.describe(queue, job))
 
-    def list_tasks(self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100) -> list[TaskDescription]:
+    def list_tasks(
+        self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100
+    ) -> list[TaskDescription]:
         """Returns the first unfinished jobs that have one of the states, or any state."""
         return run(self._session.jobs.select(queue, states, limit))
 

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """State that outbox and routes share: a partition's writer has slots on links to brokers."""
 
-from collections import deque
 import math
+from collections import deque
 from dataclasses import dataclass, field
 from typing import NamedTuple
 

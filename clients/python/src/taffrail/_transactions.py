@@ -11,8 +11,8 @@ from typing import Any
 
 from taffrail import _checks, _errors, _json, _tracing
 from taffrail._connection import Connection, Line, Metadata
-from taffrail._entries import OnDelivery
 from taffrail._durations import Duration
+from taffrail._entries import OnDelivery
 from taffrail._errors import TaffrailError
 from taffrail._latest import POLL_SECONDS
 from taffrail._records import Data, Headers, due_time, prepare, with_due_time

@@ -4,7 +4,7 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncIterator, Callable, Iterable, Generator, Sequence
+from collections.abc import AsyncIterator, Callable, Generator, Iterable, Sequence
 from datetime import datetime
 from types import EllipsisType
 from typing import Self, Unpack
@@ -259,7 +259,9 @@ class Client:
     async def describe_task(self, queue: str, job: Job) -> TaskDescription:
         return await run_async(self._session.jobs.describe(queue, job))
 
-    async def list_tasks(self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100) -> list[TaskDescription]:
+    async def list_tasks(
+        self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100
+    ) -> list[TaskDescription]:
         return await run_async(self._session.jobs.select(queue, states, limit))
 
     async def cancel_task(self, queue: str, job: Job) -> TaskChange:

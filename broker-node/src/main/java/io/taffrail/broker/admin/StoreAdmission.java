@@ -63,6 +63,8 @@ public final class StoreAdmission {
     }
 
     /**
+     * Does the same.
+     *
      * @param givesUpPoints whether a store that lacks the cluster's recovery points is accepted
      */
     public CompletableFuture<Void> admit(

@@ -39,6 +39,8 @@ public final class KafkaTransactionTraffic {
     }
 
     /**
+     * Starts the clients.
+     *
      * @param token a user's name and password, with a colon between them
      */
     public static void start(Traffic traffic, String bootstrap, Path ca, String token) {
