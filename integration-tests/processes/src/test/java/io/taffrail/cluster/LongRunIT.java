@@ -227,7 +227,7 @@ class LongRunIT {
                         .strip();
         admin().alterAccess(
                         AccessChange.add(
-                                AccessRule.parse("user:shop", "alter", "group:" + REMINDERS)))
+                                AccessRule.parse("token:shop", "alter", "group:" + REMINDERS)))
                 .join();
         for (String principal : List.of("cert:service", "token:kafka")) {
             admin().alterAccess(
