@@ -80,6 +80,7 @@ REFUSED = {
         "exist_ok": ["false"],
     },
     "Client.reset_group": {"topic": [5]},
+    "Client.list_tasks": {"states": ["finished", ["ready"], 5], "limit": COUNT},
     "Client.create_queue": {
         **dict.fromkeys(
             ["backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms"], [-2, nan, "5", "0.5ms"]

@@ -45,7 +45,8 @@ class Jobs:
     ) -> Steps[list[wire.TaskDescription]]:
         _checks.integer("limit", limit, 1)
         request = wire.ListTasksRequest(queue=_checks.text("queue", queue))
-        for state in [states] if isinstance(states, str) else states:
+        is_one = isinstance(states, str) or not isinstance(states, Iterable)
+        for state in [states] if is_one else states:
             if state not in get_args(State):
                 raise ValueError(f"states must be among {get_args(State)}, but has {state!r}")
             request.states.append(f"TASK_STATE_{state.upper()}")  # type: ignore[arg-type]
