@@ -49,7 +49,7 @@ class Jobs:
         for state in [states] if is_one else states:
             if state not in get_args(State):
                 raise ValueError(f"states must be among {get_args(State)}, but has {state!r}")
-            request.states.append(f"TASK_STATE_{state.upper()}")  # type: ignore[arg-type]
+            request.states.append(f"TASK_STATE_{str(state).upper()}")  # type: ignore[arg-type]
         found: list[wire.TaskDescription] = []
         while True:
             request.page_size = min(limit - len(found), 500)
