@@ -222,8 +222,20 @@ class LongRunIT {
         }
         password =
                 operate(
-                                cluster, "user", "create", "shop", "--read", "*", "--write", "*",
-                                "--group", "*", "--work", REMINDERS)
+                                cluster,
+                                "user",
+                                "create",
+                                "shop",
+                                "--read",
+                                "*",
+                                "--write",
+                                "*",
+                                "--group",
+                                "*",
+                                "--work",
+                                REMINDERS,
+                                "--transactional-id",
+                                "kafka-*")
                         .strip();
         admin().alterAccess(
                         AccessChange.add(
