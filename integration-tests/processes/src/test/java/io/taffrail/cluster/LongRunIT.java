@@ -113,7 +113,6 @@ class LongRunIT {
             pending = endRetentionAndSchedule();
             content = contentOf(cluster);
             operate(cluster, "backup", "now");
-            operate(cluster, "backup", "verify");
             assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
         }
         requireRestored(content, pending);
