@@ -126,7 +126,7 @@ class LongRunIT {
             requireFewRepetitions(traffic.book());
             requireFinishedQueue(JOBS);
             requireFinishedQueue(REMINDERS);
-            storage.requireCompacted();
+            storage.requireCompacted(RETENTION);
             return usage;
         }
     }

@@ -104,9 +104,13 @@ final class StorageTraffic {
         producer.send(ProducerRecord.of(QUIET_TABLE, "key-0", "last")).join();
     }
 
-    void requireCompacted() throws Exception {
+    /** Call it after the faults, because each new leader lets tombstones age anew. */
+    void requireCompacted(Duration tombstoneRetention) throws Exception {
+        Deadline.await(
+                "the quiet table has only its last value",
+                tombstoneRetention.multipliedBy(2),
+                () -> read(QUIET_TABLE, StartFrom.earliest()).size() == 1);
         assertThat(read(QUIET_TABLE, StartFrom.earliest()))
-                .as("records of a table that fell quiet")
                 .extracting(ConsumerRecord::valueText)
                 .containsExactly("last");
         List<ConsumerRecord> records = read(TABLE, StartFrom.earliest());
