@@ -63,7 +63,7 @@ public final class StoreAdmission {
     }
 
     /**
-     * Does the same.
+     * Completes when the cluster has a store that works.
      *
      * @param givesUpPoints whether a store that lacks the cluster's recovery points is accepted
      */

@@ -160,17 +160,10 @@ final class PointAttempt {
                         .build();
         ReleaseRequest release = ReleaseRequest.newBuilder().setAttempt(number).build();
         CompletableFuture<?> held = atAll(broker -> calls.hold(broker, hold));
-        return held.handle((all, thrown) -> release)
-                .thenCompose(
-                        request -> {
-                            var released =
-                                    atAll(
-                                            broker ->
-                                                    calls.release(
-                                                            broker,
-                                                            request)); // also after a failed hold
-                            return held.thenCompose(all -> released);
-                        })
+        var released =
+                held.handle((all, thrown) -> release) // also after a failed hold
+                        .thenCompose(request -> atAll(broker -> calls.release(broker, request)));
+        return held.thenCompose(all -> released)
                 .thenAccept(
                         holds -> {
                             if (!environment.plan().isOneInstant(holds)) {
