@@ -30,7 +30,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -255,24 +254,12 @@ public final class UserCommand {
                     policy.acls().stream()
                             .filter(acl -> acl.principal().equals(principal))
                             .toList();
-            List<AccessChange> steps = new ArrayList<>();
-            Lists.partition(rules, ITEMS_IN_A_CALL)
-                    .forEach(some -> steps.add(new AccessChange(List.of(), some, List.of())));
-            Lists.partition(acls, ITEMS_IN_A_CALL)
-                    .forEach(some -> steps.add(AccessChange.ofAcls(List.of(), some)));
             if (await(admin.describeCaller()).principal().equals(principal.text())) {
                 throw new CommandFailedException(
                         "you are signed in as %s, and a user cannot delete itself. Use another administrator"
                                 .formatted(user));
             }
-            // The user comes last, so that the command can be repeated after a failure.
-            steps.forEach(step -> await(admin.alterAccess(step)));
-            Reply<Boolean> done =
-                    await(
-                            admin.access()
-                                    .alter(
-                                            AccessChange.set(Quota.none(principal))
-                                                    .withUsers(List.of(UserChange.delete(user)))));
+            Reply<Boolean> done = delete(admin, user, rules, acls);
             if (output.json()) {
                 ProtoJson.print(streams.out(), done);
             }
@@ -282,6 +269,36 @@ public final class UserCommand {
                                     .formatted(
                                             user, Plural.of(rules.size() + acls.size(), "rule")));
         }
+    }
+
+    /**
+     * Removes a user together with its rules, so that its programs learn the real cause. Rules that
+     * exceed one call go first, so that the command can be repeated after a failure.
+     */
+    private static Reply<Boolean> delete(
+            RemoteAdmin admin, String user, List<AccessRule> rules, List<KafkaAcl> acls) {
+        AccessChange last =
+                AccessChange.set(Quota.none(User.principalOf(user)))
+                        .withUsers(List.of(UserChange.delete(user)));
+        if (last.size() + rules.size() + acls.size() <= ITEMS_IN_A_CALL) {
+            return await(
+                    admin.access()
+                            .alter(
+                                    new AccessChange(
+                                            List.of(),
+                                            rules,
+                                            last.quotas(),
+                                            last.users(),
+                                            List.of(),
+                                            acls)));
+        }
+        for (List<AccessRule> some : Lists.partition(rules, ITEMS_IN_A_CALL)) {
+            await(admin.alterAccess(new AccessChange(List.of(), some, List.of())));
+        }
+        for (List<KafkaAcl> some : Lists.partition(acls, ITEMS_IN_A_CALL)) {
+            await(admin.alterAccess(AccessChange.ofAcls(List.of(), some)));
+        }
+        return await(admin.access().alter(last));
     }
 
     private static boolean exists(Admin admin, String user) {
