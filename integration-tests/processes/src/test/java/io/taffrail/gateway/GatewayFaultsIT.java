@@ -143,12 +143,16 @@ class GatewayFaultsIT {
     }
 
     private void assertThatFewReplicasAreReported(Admin admin) throws Exception {
-        Deadline.await(
-                "the gateways have found each other", () -> brokersAt(0) == 2 && brokersAt(1) == 2);
+        awaitBothGateways();
         admin.createTopics(List.of(new NewTopic("_schemas", 1, (short) 2))).all().get();
         assertThat(gateways.get(0).log() + gateways.get(1).log())
                 .contains("taffrail topic alter _schemas --replication-factor 3");
         admin.deleteTopics(List.of("_schemas")).all().get();
+    }
+
+    private void awaitBothGateways() throws Exception {
+        Deadline.await(
+                "the gateways have found each other", () -> brokersAt(0) == 2 && brokersAt(1) == 2);
     }
 
     private int brokersAt(int gateway) throws IOException {
@@ -212,6 +216,7 @@ class GatewayFaultsIT {
     @Test
     void nothingIsLostRepeatedOrReordered() throws Exception {
         KafkaJars kafka = KafkaJars.fetch(folder.resolve("jars"), "kafka-tools");
+        KafkaJars.fetch(kafka.folder(), "org.slf4j", "1.7.36", List.of("slf4j-simple"));
         KafkaClients clients = new KafkaClients(Map.of("bootstrap.servers", bootstrap));
         try (TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
                 Admin admin = clients.admin()) {
@@ -241,6 +246,12 @@ class GatewayFaultsIT {
                             100,
                             "--command-config",
                             retrying));
+            // Otherwise it never hears of a restarted gateway, and knows none after the next kill.
+            // It then
+            // forgets its metadata (KIP-899), which can begin a rebalance.
+            Path informed =
+                    Files.writeString(
+                            folder.resolve("consumer.properties"), "metadata.max.age.ms=500");
             tools.add(
                     kafka.start(
                             folder.resolve("consumer"),
@@ -251,6 +262,8 @@ class GatewayFaultsIT {
                             TOPIC,
                             "--group-id",
                             TOPIC,
+                            "--command-config",
+                            informed,
                             "--verbose"));
             awaitProgress(client);
             for (int round = 0; round < 3; round++) {
@@ -286,6 +299,7 @@ class GatewayFaultsIT {
                 gateways.put(
                         coordinator,
                         GatewayProcess.startAt(addresses.get(coordinator), taffrail, options));
+                awaitBothGateways();
                 awaitProgress(client);
             }
             Deadline.await(
@@ -319,7 +333,16 @@ class GatewayFaultsIT {
 
     private void check(List<JsonNode> acknowledged, KafkaClients clients) throws Exception {
         assertThat(events("producer", "producer_send_error")).isEmpty();
-        assertThat(events("consumer", "partitions_assigned")).as("generations").hasSize(1);
+        List<String> causes =
+                Files.readAllLines(folder.resolve("consumer")).stream()
+                        .filter(
+                                line ->
+                                        line.contains("joining group due to")
+                                                || line.contains("Rebootstrapping"))
+                        .toList();
+        assertThat(events("consumer", "partitions_assigned"))
+                .as("generations, after %s", causes)
+                .hasSize(1);
         try (KafkaConsumer<String, String> reader = clients.consumer()) {
             reader.assign(
                     IntStream.range(0, PARTITIONS)
