@@ -53,11 +53,13 @@ record PointChoice(
      * Point that was chosen.
      *
      * @param older the points before it, the newest first
+     * @param newest last point of its cluster, unless the restore is resumed
      */
     record Chosen(
             BackupIndex index,
             List<BackupTopic> topics,
             List<BackupPoint> older,
+            BackupPoint newest,
             boolean isResumed) {
         BackupPoint point() {
             return BackupTranslator.toModel(index.getName());
@@ -99,13 +101,13 @@ record PointChoice(
                         .or(() -> origin.map(from -> from.point().clusterId()));
         List<Series> all = backups.allSeries();
         List<Series> others =
-                all.stream().filter(series -> !series.clusterId().equals(clusterId)).toList();
+                all.stream().filter(each -> !each.clusterId().equals(clusterId)).toList();
         if (asked.equals(Optional.of(clusterId)) || (others.isEmpty() && !all.isEmpty())) {
             throw StoreAdmission.refusal(
                     "a cluster cannot restore its own recovery points. Start a new cluster with empty data directories. To bring back one deleted topic, give --topic");
         }
-        List<BackupPoint> points =
-                candidates(Series.choose(others, asked, backups.store().location()));
+        Series series = Series.choose(others, asked, backups.store().location());
+        List<BackupPoint> points = candidates(series);
         // Without a choice, a repeated command continues, although the store may have newer points.
         BackupPoint point =
                 origin.map(BackupChange.Origin::point)
@@ -114,7 +116,12 @@ record PointChoice(
         List<BackupPoint> older = points.subList(points.indexOf(point) + 1, points.size());
         try {
             BackupIndex index = backups.index(point);
-            return new Chosen(index, PointPlan.ordered(index), older, origin.isPresent());
+            return new Chosen(
+                    index,
+                    PointPlan.ordered(index),
+                    older,
+                    series.points().get(0),
+                    origin.isPresent());
         } catch (StoreException e) {
             if (!e.isOfObject()) {
                 throw e;
@@ -166,7 +173,12 @@ record PointChoice(
                                                                                                     .getTopic()))
                                                                     .inField("topic")))
                                     .source());
-            return new Chosen(index, wanted(index), List.of(), true);
+            return new Chosen(
+                    index,
+                    wanted(index),
+                    List.of(),
+                    BackupTranslator.toModel(index.getName()),
+                    true);
         }
         if (kept.points().isEmpty()) {
             throw StoreAdmission.refusal("this cluster has no recovery point");
@@ -189,7 +201,11 @@ record PointChoice(
             }
             if (!wanted(index).isEmpty()) {
                 return new Chosen(
-                        index, wanted(index), points.subList(i + 1, points.size()), false);
+                        index,
+                        wanted(index),
+                        points.subList(i + 1, points.size()),
+                        points.get(0),
+                        false);
             }
         }
         throw StoreAdmission.refusal(

@@ -250,9 +250,8 @@ final class RecoveryPointMethods {
             response =
                     PointDescription.of(plan, access.clock().wallMs())
                             .setResumed(chosen.isResumed());
-            if (request.getTakeOver() && !backups.isScheduled()) {
-                response.addWarnings(
-                        "this cluster takes no backups, and deletes the former ones after backup.retention.ms. Set backup.interval.ms on all brokers");
+            if (request.getTakeOver()) {
+                warningOfTakeOver(chosen).ifPresent(response::addWarnings);
             }
             return Lanes.call(chosen, choice::namesake, access.threads())
                     .thenAccept(
@@ -271,6 +270,20 @@ final class RecoveryPointMethods {
                                                     .formatted(PointDescription.named(topics)));
                                 }
                             });
+        }
+
+        private Optional<String> warningOfTakeOver(PointChoice.Chosen chosen) {
+            if (backups.interval().isEmpty()) {
+                return Optional.of(
+                        "this cluster takes no backups, and deletes the former ones after backup.retention.ms. Set backup.interval.ms on all brokers");
+            }
+            long silentMs = access.clock().wallMs() - chosen.newest().timeMs();
+            return Optional.of(
+                            "the former cluster has not missed a recovery point yet, so it may still run. A take-over ends its backups and uploads for good. To try a restore, leave out --take-over")
+                    .filter(
+                            any ->
+                                    !chosen.isResumed()
+                                            && silentMs < 2 * backups.interval().get().toMillis());
         }
 
         /** Returns the steps. A topic that an earlier call has created keeps its random id. */

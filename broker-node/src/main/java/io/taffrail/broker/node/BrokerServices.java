@@ -303,7 +303,7 @@ final class BrokerServices implements AutoCloseable {
                 tierAccess(),
                 new BackupAccess(
                         setting.config().limits().memory(),
-                        held.backups().settings().interval().isPresent(),
+                        held.backups().settings().interval(),
                         backups::takePoint),
                 facts(),
                 setting.threads().timer());

@@ -93,7 +93,7 @@ public final class ApiFixture implements AutoCloseable {
                                         CompletableFuture.completedFuture(Optional.empty())),
                         new BackupAccess(
                                 MemoryPlan.ofThisProcess(),
-                                false,
+                                Optional.empty(),
                                 (request, atMost) -> new CompletableFuture<>()),
                         facts(),
                         executor);

@@ -167,7 +167,7 @@ class BackupGuideIT {
                 .contains("offsets 0 to 1499", "lacks records");
         NodeProcess node = newNode();
         assertThat(refusal(node, restore))
-                .contains(object.getFileName().toString(), "--accept-loss");
+                .contains(object.getFileName().toString(), "--accept-loss", "may still run");
         node.kill();
         flipBit(object);
         node.start();
