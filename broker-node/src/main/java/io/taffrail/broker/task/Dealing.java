@@ -20,6 +20,7 @@ final class Dealing {
     private static final long FROZEN_MS = 30_000;
 
     private final TaskTable table;
+    private final Scheduling scheduling;
     private final Workers workers;
     private final Feeding feeding;
     private final Grants grants;
@@ -31,12 +32,14 @@ final class Dealing {
 
     Dealing(
             TaskTable table,
+            Scheduling scheduling,
             Workers workers,
             Feeding feeding,
             Grants grants,
             InheritedReservations inherited,
             QueueMemory.Account records) {
         this.table = table;
+        this.scheduling = scheduling;
         this.workers = workers;
         this.feeding = feeding;
         this.grants = grants;
@@ -76,7 +79,7 @@ final class Dealing {
         throttle.fill(table.controls(), nowMs);
         feeding.passOn();
         if (!workers.all().isEmpty() && !table.controls().paused()) {
-            feeding.openDue();
+            scheduling.openDue();
         }
         Map<Worker, Hand> hands = hands();
         endWithholding(nowMs);
@@ -192,7 +195,7 @@ final class Dealing {
         while (!open.isEmpty() && throttle.allowsATask()) {
             Task task = nextFor(open.first().seat.worker);
             if (task == null) {
-                if (!feeding.openNext()) {
+                if (feeding.openNext().isEmpty()) {
                     open.pollFirst();
                 }
             } else if (workers.isCrowdedBy(task)) {
@@ -204,18 +207,17 @@ final class Dealing {
     }
 
     /**
-     * Lets unread records take turns with the scheduled jobs that are due, which would starve them
-     * (Q1).
+     * Lets unread records take turns with retries and scheduled jobs, which would starve them (Q1).
      */
     private Task nextFor(Worker worker) {
         Task task = table.nextFor(worker);
-        boolean isScheduled = task != null && task.scheduledMs > 0 && task.grant.equals(Grant.NONE);
-        if (isScheduled && isTurnOfACursor && feeding.openNext() && table.hasReadyNewTask()) {
-            isTurnOfACursor = false;
-            return table.newest();
-        }
-        isTurnOfACursor |= isScheduled;
-        return task;
+        boolean competes = task != null && (task.scheduledMs > 0 || !task.grant.equals(Grant.NONE));
+        Optional<Task> unread =
+                competes && isTurnOfACursor
+                        ? feeding.openNext().filter(table::isReady)
+                        : Optional.empty();
+        isTurnOfACursor = competes && unread.isEmpty();
+        return unread.orElse(task);
     }
 
     private void offer(Task task, NavigableSet<Hand> open, long nowMs) {
@@ -242,10 +244,6 @@ final class Dealing {
         hold(task, hand, grants.next(), nowMs);
         if (hasRoom(hand.seat)) {
             open.add(hand);
-        }
-        // Otherwise tasks that come again and again would starve the unread records (Q1).
-        if (!task.firstGrant.equals(task.grant) && !table.hasReadyNewTask()) {
-            feeding.openNext();
         }
     }
 

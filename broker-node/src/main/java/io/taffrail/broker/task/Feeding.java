@@ -22,6 +22,7 @@ final class Feeding {
     static final long PAUSE_MS = 250;
 
     private final TaskTable table;
+    private final Scheduling scheduling;
     private final Workers workers;
     private final QueueMemory.Account memory;
 
@@ -33,8 +34,9 @@ final class Feeding {
 
     private long lastRead;
 
-    Feeding(TaskTable table, Workers workers, QueueMemory.Account memory) {
+    Feeding(TaskTable table, Scheduling scheduling, Workers workers, QueueMemory.Account memory) {
         this.table = table;
+        this.scheduling = scheduling;
         this.workers = workers;
         this.memory = memory;
     }
@@ -82,7 +84,7 @@ final class Feeding {
 
     private Supply nextToPass() {
         for (Supply supply : stocked) {
-            if (table.mayPass(supply.lane, supply.first())) {
+            if (scheduling.mayPass(supply.lane, supply.first())) {
                 return supply;
             }
         }
@@ -98,35 +100,19 @@ final class Feeding {
 
     private long unmarkedDueMs(Supply supply) {
         TaskRecord first = supply.first();
-        return first != null && table.isScheduled(supply.lane, first)
+        return first != null && scheduling.isScheduled(supply.lane, first)
                 ? first.dueMs()
                 : supply.unmarkedDueMs;
     }
 
-    /**
-     * Opens tasks for the scheduled jobs that are due. A burst takes half of the places, unless
-     * workers would wait (Q19).
-     */
-    void openDue() {
-        for (Lane lane : table.lanes().values()) {
-            while (lane.schedule.nextDueMs() <= table.wallMs()
-                    && table.hasPlace(lane)
-                    && (lane.open.size() < table.settings().maxOpen() / 2
-                            || lane.unloaded.size() + table.readyCount() < Pages.TASKS)) {
-                table.openAside(lane, lane.schedule.takeNext());
-            }
-        }
-    }
-
-    /** Opens one task, in the next lane that has a record and a place for it. Returns if it did. */
-    boolean openNext() {
+    /** Opens one task, in the next lane that has a record and a place for it. */
+    Optional<Task> openNext() {
         for (Supply supply : stocked) {
             if (!isBlocked(supply)) {
-                open(supply.lane);
-                return true;
+                return Optional.of(open(supply.lane));
             }
         }
-        return false;
+        return Optional.empty();
     }
 
     /** Opens the task for the record at a lane's cursor, which must be in memory. */
@@ -154,7 +140,7 @@ final class Feeding {
 
     private boolean isBlocked(Supply supply) {
         return isBlocked(supply, supply.first().appendTimeMs())
-                || table.isScheduled(supply.lane, supply.first());
+                || scheduling.isScheduled(supply.lane, supply.first());
     }
 
     private boolean isBlocked(Supply supply, long appendTimeMs) {
@@ -168,8 +154,8 @@ final class Feeding {
      * records that need no task.
      */
     private void afterChange(Supply supply) {
-        while (supply.first() != null && table.mayPass(supply.lane, supply.first())) {
-            table.pass(supply.lane, supply.take());
+        while (supply.first() != null && scheduling.mayPass(supply.lane, supply.first())) {
+            scheduling.pass(supply.lane, supply.take());
         }
         if (supply.first() != null) {
             stocked.add(supply);

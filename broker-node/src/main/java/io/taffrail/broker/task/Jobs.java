@@ -187,6 +187,7 @@ public final class Jobs {
         if (task != null && runs) {
             table.hasten(task);
         } else if (task != null) {
+            workers.beforeCancellation(task);
             table.drop(List.of(task));
         } else if (job.offset() < lane.offset()) {
             int leaderEpoch = lane.schedule.find(job.offset()).orElseThrow().leaderEpoch();

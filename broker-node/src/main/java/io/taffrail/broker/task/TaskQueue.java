@@ -38,6 +38,7 @@ public final class TaskQueue {
     private final QueueMemory.Accounts memory;
     private final Workers workers;
     private final TaskTable table;
+    private final Scheduling scheduling;
     private final Feeding feeding;
     private final InheritedReservations inherited;
     private final Dealing dealing;
@@ -70,9 +71,12 @@ public final class TaskQueue {
         this.stored = entry;
         this.workers = new Workers(memory);
         this.table = new TaskTable(entry, memory, workers, now.wallMs());
-        this.feeding = new Feeding(table, workers, memory.records());
+        this.scheduling = new Scheduling(table);
+        this.feeding = new Feeding(table, scheduling, workers, memory.records());
         this.inherited = new InheritedReservations(table, workers, feeding, now.ms());
-        this.dealing = new Dealing(table, workers, feeding, grants, inherited, memory.records());
+        this.dealing =
+                new Dealing(
+                        table, scheduling, workers, feeding, grants, inherited, memory.records());
         this.settlements = new Settlements(table, workers, grants);
         this.jobs = new Jobs(table, workers, feeding, inherited);
     }
@@ -283,7 +287,7 @@ public final class TaskQueue {
 
     /** Lets scheduled jobs wait without being tasks, once the feature level allows that (Q18). */
     public void allowSchedules() {
-        table.allowMarks();
+        scheduling.allowMarks();
     }
 
     /** Returns the single jobs, as of this time. */

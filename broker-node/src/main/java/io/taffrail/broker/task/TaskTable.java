@@ -35,9 +35,8 @@ final class TaskTable {
     private long deadExpired;
     private long cancelled;
     private Controls controls;
-    private boolean mayMark;
+
     private long wallMs;
-    private Task newest; // null before the first
 
     TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
         this.memory = memory;
@@ -61,11 +60,6 @@ final class TaskTable {
 
     void controls(Controls changed) {
         controls = changed;
-    }
-
-    /** Called once the feature level allows ranges (Q18). */
-    void allowMarks() {
-        mayMark = true;
     }
 
     QueueSettings settings() {
@@ -154,38 +148,8 @@ final class TaskTable {
         return memory.tasks().mayGrowBy(0.1);
     }
 
-    // Records that the cursor passes without a task
-
-    /** Returns whether the record at a lane's cursor belongs into its schedule (Q18). */
-    boolean isScheduled(Lane lane, TaskRecord record) {
-        return record.dueMs() > wallMs
-                && mayMark
-                && !lane.isOfDeadTopic()
-                && record.dueMs() < Range.END_OF_TIME_MS
-                && !(settings.ordered() && record.keyHash() != 0)
-                && (settings.delayMs() == 0
-                        || record.dueMs() - record.appendTimeMs() >= settings.delayMs())
-                && lane.schedule.isStillToCome(new Mark(record.dueMs(), record.offset()));
-    }
-
-    boolean mayPass(Lane lane, TaskRecord record) {
-        return lane.skips.has(record.offset(), record.leaderEpoch())
-                || (isScheduled(lane, record) && hasRoomBesideTasks());
-    }
-
-    /** Moves a lane's cursor past a record that is skipped or scheduled. */
-    void pass(Lane lane, TaskRecord record) {
-        if (!lane.skips.has(record.offset(), record.leaderEpoch())) {
-            expireReplaced(lane, record.offset());
-            lane.schedule.add(record);
-        }
-        countCompacted(lane, record.offset());
-        lane.advance(record.next());
-        markChanged(lane);
-    }
-
     /** Ends a task ahead of the cursor whose offset has got another record. */
-    private void expireReplaced(Lane lane, long offset) {
+    void expireReplaced(Lane lane, long offset) {
         if (!lane.skips.isEmpty()) {
             expire(lane, offset, offset + 1);
         }
@@ -207,7 +171,7 @@ final class TaskTable {
                 record.dueMs() > record.appendTimeMs() + lane.delayMs(settings)
                         ? record.dueMs()
                         : 0;
-        newest = task;
+
         if (dueMs == 0 && (task.before == null || hasSpareRoomFor(record))) {
             keep(task, record);
         }
@@ -390,14 +354,8 @@ final class TaskTable {
         return lists.readyCount();
     }
 
-    /** Returns whether the task that was opened last is ready for its first attempt. */
-    boolean hasReadyNewTask() {
-        return newest != null && newest.grant.equals(Grant.NONE) && lists.isReady(newest);
-    }
-
-    /** Returns the task that was opened last. */
-    Task newest() {
-        return newest;
+    boolean isReady(Task task) {
+        return lists.isReady(task);
     }
 
     int readySuspectCount() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.task;
 
+import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.task.Worker.Seat;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -47,6 +48,11 @@ final class Workers {
     /** Lost attempts that only their worker has named. They give no right to a late success. */
     private final Set<Grant> claimed = new LinkedHashSet<>();
 
+    /** Keys of cancelled jobs in ordered queues, by the grants of attempts that may still run. */
+    private final Map<Grant, Key> cancelled = new HashMap<>();
+
+    private record Key(PartitionId partition, long hash) {}
+
     private long crowdedSinceMs = Long.MAX_VALUE;
     private boolean isCrowded;
 
@@ -85,7 +91,12 @@ final class Workers {
      */
     boolean isCrowdedBy(Task task) {
         int own = copiesOf(task);
-        return own > 0 && ((own > 1 && crowd(own)) || !hasTwoUsablePlaces());
+        return (own > 0 && ((own > 1 && crowd(own)) || !hasTwoUsablePlaces()))
+                || (!cancelled.isEmpty() && cancelled.containsValue(keyOf(task)));
+    }
+
+    private static Key keyOf(Task task) {
+        return new Key(task.lane.partition, task.keyHash);
     }
 
     private int copiesOf(Task task) {
@@ -256,6 +267,13 @@ final class Workers {
         addLost(holderOf(task), task.id());
     }
 
+    /** Lets the next job with the key of a held one wait until that attempt has ended (Q14). */
+    void beforeCancellation(Task task) {
+        if (task.state == StoredTask.State.HELD && task.keyHash != 0) {
+            cancelled.put(task.grant, keyOf(task));
+        }
+    }
+
     /**
      * Notes lost tasks that a failover or the end of a lease has made the queue forget. One report
      * counts for each delivery, because a delayed copy may name tasks that have ended since.
@@ -315,6 +333,7 @@ final class Workers {
         worker.seats.values().forEach(seat -> seat.unannounced.remove(id));
         losers.remove(grant);
         claimed.remove(grant);
+        cancelled.remove(grant);
         copies.computeIfPresent(recordOf(id), (record, count) -> count == 1 ? null : count - 1);
         memory.tasks().add(-Task.BYTES);
     }

@@ -114,6 +114,22 @@ class JobsTest {
     }
 
     @Test
+    void aCancelledJobKeepsItsKeyUntilItsHandlerEnds() {
+        driver = begin(true, 64 << 20);
+        Client first = driver.join(1);
+        driver.append(7, 7, 8);
+        Client second = driver.join(2);
+        take(Action.CANCEL, driver.topic, 0);
+        driver.pass(1_000);
+        assertThat(second.offsets()).containsExactly(2L);
+
+        first.settle(DONE);
+
+        assertThat(job(driver.topic, 1).state()).isEqualTo(State.HELD);
+        assertThat(job(driver.topic, 1).attempts()).isEqualTo(1);
+    }
+
+    @Test
     void aPostponedJobSaysSo() {
         Client worker = driver.join(1);
         driver.append(0);
