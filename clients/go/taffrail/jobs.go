@@ -30,15 +30,27 @@ func (c *Client) ListTasks(ctx context.Context, queue string, limit int, states 
 	if limit < 1 {
 		return nil, newError(codes.InvalidArgument, "", "limit must be at least 1, but is %d", limit)
 	}
+	return c.listTasks(ctx, &pb.ListTasksRequest{Queue: queue, States: states}, limit)
+}
+
+// FindTasks returns the jobs that have a key, in any state. A broker reads the whole topic for that.
+func (c *Client) FindTasks(ctx context.Context, queue string, key []byte) ([]*pb.TaskDescription, error) {
+	if key == nil {
+		return nil, newError(codes.InvalidArgument, "", "key must not be nil")
+	}
+	return c.listTasks(ctx, &pb.ListTasksRequest{Queue: queue, Key: key}, math.MaxInt)
+}
+
+func (c *Client) listTasks(ctx context.Context, request *pb.ListTasksRequest, limit int) ([]*pb.TaskDescription, error) {
 	var found []*pb.TaskDescription
-	for token := ""; ; {
-		request := &pb.ListTasksRequest{Queue: queue, States: states, PageSize: int32(min(limit-len(found), 500)), PageToken: token}
+	for {
+		request.PageSize = int32(min(limit-len(found), 500))
 		page, err := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.ListTasks, request)
 		if err != nil {
 			return nil, err
 		}
 		found = append(found, page.GetTasks()...)
-		if token = page.GetNextPageToken(); token == "" || len(found) >= limit {
+		if request.PageToken = page.GetNextPageToken(); request.PageToken == "" || len(found) >= limit {
 			return found, nil
 		}
 	}

@@ -220,7 +220,7 @@ func (w *worker) renewLease() bool {
 func (w *worker) receive(response *pb.WorkResponse) {
 	defer w.endOpening()
 	for _, task := range w.accept(response) {
-		w.client.logger.Warn("taffrail: a task is lost, as after a timeout, a disconnection or a late success; its handler is told to end, and keeps its place until then",
+		w.client.logger.Warn("taffrail: a task is lost, as after a cancellation, a timeout, a disconnection or a late success; its handler is told to end, and keeps its place until then",
 			"queue", w.queue, "topic", task.GetTopic(), "partition", task.GetPartition(), "offset", task.GetRecord().GetOffset(), "attempt", task.GetAttempt())
 	}
 }

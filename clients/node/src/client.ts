@@ -8,7 +8,7 @@ import {
   type MessageShape,
 } from "@bufbuild/protobuf";
 import * as check from "./checks.js";
-import { prepare } from "./codec.js";
+import { prepare, toBytes } from "./codec.js";
 import type { Connection } from "./connection.js";
 import { Consumer } from "./consumer.js";
 import * as doubts from "./doubts.js";
@@ -44,7 +44,7 @@ import { Member, type Registry } from "./member.js";
 import type * as options from "./options.js";
 import type { Producer } from "./producer.js";
 import { Reader } from "./reader.js";
-import type { NewRecord, Stored } from "./records.js";
+import type { Data, NewRecord, Stored } from "./records.js";
 import type { ClientStats } from "./stats.js";
 import { Subscription } from "./subscription.js";
 import { SendSpan } from "./tracing.js";
@@ -498,10 +498,20 @@ export class Client implements AsyncDisposable {
   async listTasks(queue: string, given: ListTasksOptions = {}): Promise<TaskDescription[]> {
     check.name("the queue", queue);
     const states = statesOf(given);
-    const { limit = 100, signal } = given;
+    return this.#listTasks({ queue, states }, given.limit ?? 100, given.signal);
+  }
+
+  /** Returns the jobs of a work queue that have a key, in any state. A broker reads the whole topic for that. */
+  async findTasks(queue: string, key: Data, given: options.Abortable = {}): Promise<TaskDescription[]> {
+    check.name("the queue", queue);
+    check.options(given, { signal: check.signal });
+    return this.#listTasks({ queue, key: toBytes(key, "key") }, Infinity, given.signal);
+  }
+
+  async #listTasks(selection: object, limit: number, signal?: AbortSignal): Promise<TaskDescription[]> {
     const found: TaskDescription[] = [];
     for (let pageToken = ""; ;) {
-      const request = { queue, states, pageSize: Math.min(limit - found.length, 500), pageToken };
+      const request = { ...selection, pageSize: Math.min(limit - found.length, 500), pageToken };
       const page = await this.call(QueueService.method.listTasks, request, { signal });
       found.push(...page.tasks);
       pageToken = page.nextPageToken;

@@ -33,7 +33,7 @@ export interface Prepared {
   dueMs?: number;
 }
 
-function toBytes(data: Data, name: string): Uint8Array {
+export function toBytes(data: Data, name: string): Uint8Array {
   if (typeof data === "string") return Buffer.from(data);
   if (data instanceof Uint8Array || types.isUint8Array(data)) return data;
   const advice = name === "value" ? JSON_FORM : "encode it first, as with String";

@@ -149,7 +149,7 @@ export class Worker implements TaskListener {
     const again = new Set(tasks.map(placeOf));
     for (const [task, loss] of this.#running) {
       if (!(lost.includes(task.id) || again.has(placeOf(task))) || loss.signal.aborted) continue;
-      const why = `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} is lost, as after a timeout, a disconnection or a late success`;
+      const why = `queue ${this.queue}: attempt ${task.attempt} for ${placeOf(task)} is lost, as after a cancellation, a timeout, a disconnection or a late success`;
       this.connection.log.warn(`${why}. Its handler is told to end, and keeps its place until then`);
       loss.abort(new Error(why));
     }

@@ -7,11 +7,13 @@ import { node, scene } from "./support.mjs";
 test("a job is named by the result of send", { skip: !node }, async (t) => {
   const { client, topic } = await scene(t);
   await client.createQueue(topic, topic, { start: "latest" });
-  const cancelled = await client.send(topic, { value: "cancelled" });
+  const cancelled = await client.send(topic, { key: "k", value: "cancelled" });
   const job = await client.send(topic, { value: "later", deliverAfter: "1h" });
   const [first] = await client.listTasks(topic, { states: ["unread"], limit: 1 });
   assert.equal(first.name.offset, BigInt(cancelled.offset));
   assert.equal((await client.cancelTask(topic, first.name)).changed, true);
+  const [found, ...others] = await client.findTasks(topic, "k");
+  assert.deepEqual([found.state, others], [TaskState.FINISHED, []]);
   assert.match((await client.redriveTask(topic, job)).cause, /no dead letter/);
   assert.equal((await client.discardTask(topic, job)).changed, false);
   assert.equal((await client.retryTask(topic, `${topic}/${job.partition}/${job.offset}`)).changed, true);

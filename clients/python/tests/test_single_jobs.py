@@ -4,12 +4,12 @@
 import asyncio
 import os
 import threading
+from datetime import UTC, datetime
 
 from consumer_case import NODE, ConsumerCase
 
 import taffrail
 import taffrail.aio
-from taffrail.v1 import queue_service_pb2 as wire
 
 
 class SingleJobsTest(ConsumerCase):
@@ -22,10 +22,10 @@ class SingleJobsTest(ConsumerCase):
         client, queue, stop, seen = self.judge, self.queue, threading.Event(), []
         job = client.send(self.topic, "later", deliver_after="1h").result()
         for unread in client.list_tasks(queue, "unread", limit=3):
-            self.assertTrue(client.cancel_task(queue, unread.name).changed)
-        self.assertTrue(client.describe_task(queue, job).HasField("due_time_ms"))
+            self.assertTrue(client.cancel_task(queue, unread.name))
+        self.assertGreater(client.describe_task(queue, job).due, datetime.now(UTC))
         self.assertIn("no dead letter", client.redrive_task(queue, job).cause)
-        self.assertFalse(client.discard_task(queue, job).changed)
+        self.assertFalse(client.discard_task(queue, job))
         self.assertTrue(client.retry_task(queue, f"{self.topic}/0/3").changed)
 
         def look(task):
@@ -35,7 +35,15 @@ class SingleJobsTest(ConsumerCase):
         client.work(queue, look, stop=stop)
         self.assertEqual(b"later", seen[0][0])
         self.assertTrue(seen[0][1].endswith(f":{os.getpid()}"))
-        self.assertEqual(wire.TASK_STATE_FINISHED, client.describe_task(queue, job).state)
+        self.assertEqual("finished", client.describe_task(queue, job).state)
+
+    def test_a_job_of_a_transaction_is_found_by_its_key(self):
+        with self.judge.transactional_producer() as producer, producer.transaction() as tx:
+            tx.send(self.topic, "later", key="order-17", deliver_after="1h")
+        while not (found := self.judge.find_tasks(self.queue, "order-17")):
+            pass  # until the commit has reached the partition
+        self.assertEqual(["unread"], [job.state for job in found])
+        self.assertTrue(self.judge.cancel_task(self.queue, found[0].name))
 
     def test_a_queue_is_paused_and_limited(self):
         async def control():

@@ -2086,6 +2086,7 @@ type ListTasksRequest struct {
 	Tasks         []*TaskName            `protobuf:"bytes,3,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	PageSize      int32                  `protobuf:"varint,4,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string                 `protobuf:"bytes,5,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Key           []byte                 `protobuf:"bytes,6,opt,name=key,proto3,oneof" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2153,6 +2154,13 @@ func (x *ListTasksRequest) GetPageToken() string {
 		return x.PageToken
 	}
 	return ""
+}
+
+func (x *ListTasksRequest) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
 }
 
 type ListTasksResponse struct {
@@ -2682,14 +2690,16 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"last_error\x18\x05 \x01(\tR\tlastError\x12\x16\n" +
 	"\x06worker\x18\x06 \x01(\tR\x06worker\x12-\n" +
 	"\x06letter\x18\a \x01(\v2\x15.taffrail.v1.TaskNameR\x06letterB\x0e\n" +
-	"\f_due_time_ms\"\xc1\x01\n" +
+	"\f_due_time_ms\"\xe0\x01\n" +
 	"\x10ListTasksRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12.\n" +
 	"\x06states\x18\x02 \x03(\x0e2\x16.taffrail.v1.TaskStateR\x06states\x12+\n" +
 	"\x05tasks\x18\x03 \x03(\v2\x15.taffrail.v1.TaskNameR\x05tasks\x12\x1b\n" +
 	"\tpage_size\x18\x04 \x01(\x05R\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x05 \x01(\tR\tpageToken\"o\n" +
+	"page_token\x18\x05 \x01(\tR\tpageToken\x12\x15\n" +
+	"\x03key\x18\x06 \x01(\fH\x00R\x03key\x88\x01\x01B\x06\n" +
+	"\x04_key\"o\n" +
 	"\x11ListTasksResponse\x122\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x1c.taffrail.v1.TaskDescriptionR\x05tasks\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\"\xad\x01\n" +
@@ -2879,6 +2889,7 @@ func file_taffrail_v1_queue_service_proto_init() {
 	file_taffrail_v1_queue_service_proto_msgTypes[17].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[22].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[27].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[32].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

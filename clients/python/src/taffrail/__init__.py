@@ -5,6 +5,7 @@ from taffrail._client import Client, Delivery, TransactionalProducer, connect
 from taffrail._consumer import Consumer, Reader
 from taffrail._consumer_stats import ConsumerStats, PartitionStats
 from taffrail._errors import TaffrailError
+from taffrail._jobs import TaskChange, TaskDescription
 from taffrail._policy import Reject, RetryLater
 from taffrail._producer import ClientStats
 from taffrail._records import NewRecord, Record, Stored
@@ -31,6 +32,8 @@ __all__ = [
     "Stored",
     "TaffrailError",
     "Task",
+    "TaskChange",
+    "TaskDescription",
     "Transaction",
     "TransactionalProducer",
     "connect",

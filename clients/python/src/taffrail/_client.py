@@ -14,7 +14,7 @@ from taffrail._consumer import Consumer, Reader
 from taffrail._creation import Config
 from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
-from taffrail._jobs import Job, State
+from taffrail._jobs import Job, State, TaskChange, TaskDescription
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored, due_time, with_due_time
@@ -26,7 +26,7 @@ from taffrail._waiting import run
 from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
-from taffrail.v1.queue_service_pb2 import QueueDescription, TaskChange, TaskDescription
+from taffrail.v1.queue_service_pb2 import QueueDescription
 
 
 def connect(bootstrap: Addresses | None = None, **options: Unpack[Options]) -> "Client":
@@ -317,8 +317,12 @@ class Client:
         """Returns the first unfinished jobs that have one of the states, or any state."""
         return run(self._session.jobs.select(queue, states, limit))
 
+    def find_tasks(self, queue: str, key: Data) -> list[TaskDescription]:
+        """Returns the jobs with a key, in any state. A broker reads the whole topic for that."""
+        return run(self._session.jobs.find(queue, key))
+
     def cancel_task(self, queue: str, job: Job) -> TaskChange:
-        """Ends an unfinished job. Check `changed` of the result. A holder may still finish it."""
+        """Ends an unfinished job, or returns a false result. A holder may still finish it."""
         return run(self._session.jobs.change(queue, "CANCEL", job))
 
     def retry_task(self, queue: str, job: Job) -> TaskChange:

@@ -2,15 +2,18 @@
 """Calls about the single jobs of a work queue, and about its deliveries."""
 
 import re
+import sys
 from collections.abc import Callable, Iterable
-from typing import Any, Literal, TypeAlias, cast, get_args
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from typing import Any, Literal, TypeAlias, get_args
 
 from taffrail import _checks
-from taffrail._records import Record, Stored
+from taffrail._records import Data, Record, Stored, to_bytes
 from taffrail._waiting import Steps
 from taffrail.v1 import queue_service_pb2 as wire
 
-Job: TypeAlias = Stored | Record | wire.TaskName | str
+Job: TypeAlias = Stored | Record | str
 """Result of `send`, the record of a task, a name from a list, or text such as "emails/0/42"."""
 
 State: TypeAlias = Literal["unread", "delayed", "waiting", "held", "dying", "dead"]
@@ -18,12 +21,68 @@ State: TypeAlias = Literal["unread", "delayed", "waiting", "held", "dying", "dea
 _TEXT = re.compile(r"([^/]+)/([0-9]{1,9})/([0-9]{1,18})")
 
 
+@dataclass(frozen=True)
+class TaskDescription:
+    """Job of a work queue.
+
+    Attributes:
+        name: Text such as "emails/0/42", which the other calls take.
+        state: A `State`, or "finished", "finished_or_dead" or "absent".
+        due: Time for which it waits.
+        letter: Name of its dead letter, if it is one or was redriven from one.
+    """
+
+    name: str
+    state: str
+    attempts: int
+    due: datetime | None
+    last_error: str
+    worker: str
+    letter: str | None
+
+
+@dataclass(frozen=True)
+class TaskChange:
+    """Result of an action on a job. It is false, and has a `cause`, if nothing has changed."""
+
+    name: str
+    previous_state: str
+    changed: bool
+    cause: str
+
+    def __bool__(self) -> bool:
+        return self.changed
+
+
+def _text(name: wire.TaskName) -> str:
+    return f"{name.topic}/{name.partition}/{name.offset}"
+
+
+def _state(state: int) -> str:
+    if state not in wire.TaskState.values():
+        return "unknown"
+    return wire.TaskState.Name(state).removeprefix("TASK_STATE_").lower()
+
+
+def _description(job: wire.TaskDescription) -> TaskDescription:
+    waits = job.HasField("due_time_ms")
+    return TaskDescription(
+        name=_text(job.name),
+        state=_state(job.state),
+        attempts=job.attempts,
+        due=datetime.fromtimestamp(job.due_time_ms / 1000, UTC) if waits else None,
+        last_error=job.last_error,
+        worker=job.worker,
+        letter=_text(job.letter) if job.HasField("letter") else None,
+    )
+
+
 def _name(job: Job) -> wire.TaskName:
     if isinstance(job, str):
         if not (parts := _TEXT.fullmatch(job)):
             raise ValueError(f'job must be text such as "emails/0/42", but is {job!r}')
         return wire.TaskName(topic=parts[1], partition=int(parts[2]), offset=int(parts[3]))
-    if not isinstance(job, Stored | Record | wire.TaskName):
+    if not isinstance(job, Stored | Record):
         raise TypeError(f"job must be send(...).result(), but is of type {type(job).__name__}")
     if job.offset is None:
         raise ValueError("job has no offset, because the broker confirmed a very late retry")
@@ -36,13 +95,13 @@ class Jobs:
     def __init__(self, call: Callable[[object, bool], Steps[Any]]) -> None:
         self._call = call
 
-    def describe(self, queue: str, job: Job) -> Steps[wire.TaskDescription]:
+    def describe(self, queue: str, job: Job) -> Steps[TaskDescription]:
         request = wire.ListTasksRequest(queue=_checks.text("queue", queue), tasks=[_name(job)])
-        return cast(wire.TaskDescription, (yield from self._call(request, False)).tasks[0])
+        return _description((yield from self._call(request, False)).tasks[0])
 
     def select(
         self, queue: str, states: State | Iterable[State], limit: int
-    ) -> Steps[list[wire.TaskDescription]]:
+    ) -> Steps[list[TaskDescription]]:
         _checks.integer("limit", limit, 1)
         request = wire.ListTasksRequest(queue=_checks.text("queue", queue))
         is_one = isinstance(states, str) or not isinstance(states, Iterable)
@@ -50,20 +109,30 @@ class Jobs:
             if state not in get_args(State):
                 raise ValueError(f"states must be among {get_args(State)}, but has {state!r}")
             request.states.append(f"TASK_STATE_{str(state).upper()}")  # type: ignore[arg-type]
-        found: list[wire.TaskDescription] = []
+        return (yield from self._pages(request, limit))
+
+    def find(self, queue: str, key: Data) -> Steps[list[TaskDescription]]:
+        if key is None:
+            raise TypeError("key must be bytes or str, but is None")
+        request = wire.ListTasksRequest(queue=_checks.text("queue", queue), key=to_bytes(key))
+        return (yield from self._pages(request, sys.maxsize))
+
+    def _pages(self, request: wire.ListTasksRequest, limit: int) -> Steps[list[TaskDescription]]:
+        found: list[TaskDescription] = []
         while True:
             request.page_size = min(limit - len(found), 500)
             page = yield from self._call(request, False)
-            found += page.tasks
+            found += map(_description, page.tasks)
             if not page.next_page_token or len(found) >= limit:
                 return found
             request.page_token = page.next_page_token
 
-    def change(self, queue: str, action: str, job: Job) -> Steps[wire.TaskChange]:
+    def change(self, queue: str, action: str, job: Job) -> Steps[TaskChange]:
         request = wire.ChangeTasksRequest(
             queue=_checks.text("queue", queue), action=f"TASK_ACTION_{action}", tasks=[_name(job)]
         )
-        return cast(wire.TaskChange, (yield from self._call(request, True)).results[0])
+        done = (yield from self._call(request, True)).results[0]
+        return TaskChange(_text(done.name), _state(done.previous_state), done.changed, done.cause)
 
     def pause(self, queue: str, paused: bool) -> Steps[None]:
         request = wire.ControlQueueRequest(queue=_checks.text("queue", queue), paused=paused)

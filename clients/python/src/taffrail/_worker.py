@@ -295,8 +295,9 @@ class Worker:
             self._changed.notify()
         for place in lost:
             LOG.warning(
-                "queue %s: attempt %d for %s is lost, as after a timeout, a disconnection or "
-                "a late success. Its handler is told to end, and keeps its place until then",
+                "queue %s: attempt %d for %s is lost, as after a cancellation, a timeout, "
+                "a disconnection or a late success. Its handler is told to end, and keeps its "
+                "place until then",
                 self._queue,
                 place.task.attempt,
                 place.name,

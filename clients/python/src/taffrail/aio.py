@@ -16,7 +16,7 @@ from taffrail._aio_consumer import Consumer, Reader
 from taffrail._creation import Config
 from taffrail._durations import Duration
 from taffrail._entries import Entry, OnDelivery
-from taffrail._jobs import Job, State
+from taffrail._jobs import Job, State, TaskChange, TaskDescription
 from taffrail._members import MemberOptions
 from taffrail._producer import ClientStats, Producer
 from taffrail._records import Data, Headers, NewRecord, Stored, due_time, with_due_time
@@ -29,7 +29,7 @@ from taffrail._waiting import run_async
 from taffrail._worker import Flag
 from taffrail.v1.admin_service_pb2 import TopicDescription, TopicSummary
 from taffrail.v1.group_service_pb2 import DescribeGroupResponse, GroupSummary
-from taffrail.v1.queue_service_pb2 import QueueDescription, TaskChange, TaskDescription
+from taffrail.v1.queue_service_pb2 import QueueDescription
 
 __all__ = [
     "Client",
@@ -263,6 +263,9 @@ class Client:
         self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100
     ) -> list[TaskDescription]:
         return await run_async(self._session.jobs.select(queue, states, limit))
+
+    async def find_tasks(self, queue: str, key: Data) -> list[TaskDescription]:
+        return await run_async(self._session.jobs.find(queue, key))
 
     async def cancel_task(self, queue: str, job: Job) -> TaskChange:
         return await run_async(self._session.jobs.change(queue, "CANCEL", job))

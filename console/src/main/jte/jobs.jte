@@ -20,6 +20,12 @@
     <label class="grow">Job, in any state<input name="job" required spellcheck="false" autocomplete="off" placeholder="${queue.settings().topic()}/0/42"></label>
     <button>Show</button>
   </form>
+  <form class="toolbar" action="./records" role="search" aria-label="Search by key">
+    <input type="hidden" name="topic" value="${queue.settings().topic()}">
+    <input type="hidden" name="in" value="key">
+    <label class="grow">Or its key<input type="search" name="q" required maxlength="200" spellcheck="false" autocomplete="off"></label>
+    <button>Search records</button>
+  </form>
   <div id="pause" hx-swap-oob="true">@template.part.queuePause(queue = queue)</div>
   <nav class="tabs" aria-label="States">
     @template.part.tab(href = link("/queue/jobs", "queue", id), label = "Unfinished", current = state.equals("all"))

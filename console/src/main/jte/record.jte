@@ -1,16 +1,20 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import static io.taffrail.console.pages.Format.*
 @import io.taffrail.client.ConsumerRecord
+@import io.taffrail.client.admin.QueueDescription
 @import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.Part
 @import io.taffrail.console.records.Payload
 @import io.taffrail.console.values.Decoder
 @import io.taffrail.console.values.Decoders
 @import io.taffrail.console.web.Parameters
 @import io.taffrail.model.batch.RecordHeader
+@import java.util.List
 @param Frame frame
 @param Parameters query
 @param ConsumerRecord record
 @param Decoders decoders
+@param Part<List<QueueDescription>> queues
 !{String title = "Partition " + record.partition() + ", offset " + count(record.offset()); int headers = Math.min(100, record.headers().size());}
 @template.part.layout(frame = frame, title = title, live = false, content = @`
   <div class="title"><h1><a class="up" href="./topics">Topics</a><a class="up" href="${link("/records", "topic", record.topic())}">${record.topic()}</a>${title}</h1></div>
@@ -25,6 +29,11 @@
     <p class="muted">
       Timestamp ${time(record.timestampMs())} UTC · appended ${time(record.appendTimeMs())} UTC ·
       <a href="${query.at("/record")}">Link to this record</a>
+      @for(QueueDescription queue : queues.value().orElse(List.of()))
+        @if(record.topic().equals(queue.settings().topic()))
+          · <a href="${link("/queue/job", "queue", queue.queue(), "job", record.topic() + "/" + record.partition() + "/" + record.offset())}">Job in queue ${name(queue.queue())}</a>
+        @endif
+      @endfor
     </p>
     @template.part.payload(label = "Key", payload = Payload.of(record.key(), decoders.key()))
     @template.part.payload(label = "Value", payload = Payload.of(record.value(), decoders.value()))

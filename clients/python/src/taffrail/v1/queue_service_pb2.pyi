@@ -390,18 +390,20 @@ class TaskDescription(_message.Message):
     def __init__(self, name: _Optional[_Union[TaskName, _Mapping]] = ..., state: _Optional[_Union[TaskState, str]] = ..., attempts: _Optional[int] = ..., due_time_ms: _Optional[int] = ..., last_error: _Optional[str] = ..., worker: _Optional[str] = ..., letter: _Optional[_Union[TaskName, _Mapping]] = ...) -> None: ...
 
 class ListTasksRequest(_message.Message):
-    __slots__ = ("queue", "states", "tasks", "page_size", "page_token")
+    __slots__ = ("queue", "states", "tasks", "page_size", "page_token", "key")
     QUEUE_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     TASKS_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     queue: str
     states: _containers.RepeatedScalarFieldContainer[TaskState]
     tasks: _containers.RepeatedCompositeFieldContainer[TaskName]
     page_size: int
     page_token: str
-    def __init__(self, queue: _Optional[str] = ..., states: _Optional[_Iterable[_Union[TaskState, str]]] = ..., tasks: _Optional[_Iterable[_Union[TaskName, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    key: bytes
+    def __init__(self, queue: _Optional[str] = ..., states: _Optional[_Iterable[_Union[TaskState, str]]] = ..., tasks: _Optional[_Iterable[_Union[TaskName, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., key: _Optional[bytes] = ...) -> None: ...
 
 class ListTasksResponse(_message.Message):
     __slots__ = ("tasks", "next_page_token")

@@ -11,6 +11,7 @@ import io.taffrail.api.v1.ListTasksRequest;
 import io.taffrail.api.v1.ListTasksResponse;
 import io.taffrail.api.v1.TaskAction;
 import io.taffrail.api.v1.TaskChange;
+import io.taffrail.api.v1.TaskName;
 import io.taffrail.api.v1.TaskState;
 import io.taffrail.broker.connection.Page;
 import io.taffrail.broker.security.CallRights;
@@ -45,23 +46,49 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                                                             Permission.onTopic(
                                                                     Operation.READ,
                                                                     queue.settings().getTopic())));
-                                            if (request.getTasksCount() == 0) {
-                                                return new JobPages(queue, request).from(start);
+                                            if (request.hasKey()) {
+                                                return withKey(queue, request, start);
                                             }
-                                            return new JobSearch(queue, true)
-                                                    .find(request.getTasksList())
-                                                    .thenApply(
-                                                            found ->
-                                                                    ListTasksResponse.newBuilder()
-                                                                            .addAllTasks(
-                                                                                    found.stream()
-                                                                                            .map(
-                                                                                                    JobSearch
-                                                                                                                    .Found
-                                                                                                            ::description)
-                                                                                            .toList())
-                                                                            .build());
+                                            return request.getTasksCount() == 0
+                                                    ? new JobPages(queue, request).from(start)
+                                                    : describe(queue, request.getTasksList(), "");
                                         }));
+    }
+
+    private static CompletableFuture<ListTasksResponse> withKey(
+            RemoteQueue queue, ListTasksRequest request, JobPages.Place start) {
+        return new KeySearch(queue, request.getKey(), Page.of(request.getPageSize(), "").size())
+                .from(start.from())
+                .thenCompose(
+                        matches ->
+                                Failures.unlessRefused(
+                                        () ->
+                                                describe(
+                                                        queue,
+                                                        matches.names(),
+                                                        matches.next()
+                                                                .map(
+                                                                        next ->
+                                                                                JobPages.Place
+                                                                                        .token(
+                                                                                                true,
+                                                                                                next))
+                                                                .orElse(""))));
+    }
+
+    private static CompletableFuture<ListTasksResponse> describe(
+            RemoteQueue queue, List<TaskName> names, String nextPageToken) throws RefusedException {
+        return new JobSearch(queue, true)
+                .find(names)
+                .thenApply(
+                        found ->
+                                ListTasksResponse.newBuilder()
+                                        .addAllTasks(
+                                                found.stream()
+                                                        .map(JobSearch.Found::description)
+                                                        .toList())
+                                        .setNextPageToken(nextPageToken)
+                                        .build());
     }
 
     CompletableFuture<ChangeTasksResponse> change(ChangeTasksRequest request)

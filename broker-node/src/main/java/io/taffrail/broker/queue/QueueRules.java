@@ -30,7 +30,7 @@ final class QueueRules {
     private static final int MAX_NAME_CHARACTERS = 185; // with ".dead", that of a topic
     private static final int MAX_OUTCOMES = 10_000;
     private static final int MAX_WORKER_NAME_BYTES = 255;
-    private static final int MAX_NAMED_JOBS = 100;
+    static final int MAX_NAMED_JOBS = 100;
     private static final int MAX_OPEN = 100_000;
     private static final long MAX_PAUSE_MS = Duration.ofDays(365).toMillis();
     private static final int MIN_MESSAGE_BYTES = 128 << 10;
@@ -88,9 +88,11 @@ final class QueueRules {
                 request.getTasksCount() == 0
                         || (request.getStatesCount() == 0
                                 && request.getPageSize() == 0
-                                && request.getPageToken().isEmpty()),
+                                && request.getPageToken().isEmpty()
+                                && !request.hasKey()),
                 "tasks",
-                "excludes states, page_size and page_token");
+                "excludes states, key, page_size and page_token");
+        require(!request.hasKey() || request.getStatesCount() == 0, "key", "excludes states");
         require(
                 JobAnswers.UNFINISHED.containsAll(request.getStatesList()),
                 "states",

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.google.common.collect.Lists;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
@@ -76,6 +78,13 @@ final class TasksCommand implements Callable<Integer> {
             description = "List at most N jobs. Default: " + USUAL_LIMIT + ".")
     private Integer limit;
 
+    @Option(
+            names = {"-k", "--key"},
+            paramLabel = "K",
+            description =
+                    "Show the jobs with this key, in any state. A broker reads the whole topic for that.")
+    private String key;
+
     TasksCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -97,6 +106,9 @@ final class TasksCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
+        if (key != null) {
+            return findByKey();
+        }
         if (!jobs.isEmpty() && (!states.isEmpty() || limit != null)) {
             throw new ParameterException(
                     spec.commandLine(), "--state and --limit select jobs, so they exclude JOB");
@@ -123,6 +135,15 @@ final class TasksCommand implements Callable<Integer> {
                             "there are more than %d jobs: raise --limit, or choose a --state"
                                     .formatted(most));
         }
+        return ExitCode.OK;
+    }
+
+    private int findByKey() throws IOException {
+        if (!jobs.isEmpty() || !states.isEmpty() || limit != null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--key excludes JOB, --state and --limit");
+        }
+        write(connection.ask(admin -> admin.tasks().find(queue, key.getBytes(UTF_8))));
         return ExitCode.OK;
     }
 

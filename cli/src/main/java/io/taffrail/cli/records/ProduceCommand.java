@@ -130,6 +130,14 @@ public final class ProduceCommand implements Callable<Integer> {
     private Integer partition;
 
     @Option(
+            names = "--deliver-after",
+            paramLabel = "TIME",
+            converter = Units.Age.class,
+            description =
+                    "Schedule each record as a job that work queues deliver after this time, such as 90m or 14d.")
+    private Duration deliverAfter;
+
+    @Option(
             names = "--null",
             paramLabel = "TEXT",
             description =
@@ -270,6 +278,7 @@ public final class ProduceCommand implements Callable<Integer> {
                 bytes(keySeparator),
                 bytes(nullText),
                 parsedHeaders(),
+                Optional.ofNullable(deliverAfter),
                 streams.err()::warn);
     }
 

@@ -7,6 +7,7 @@ import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -27,6 +28,7 @@ public final class RecordMaker {
     private final Optional<byte[]> keySeparator;
     private final Optional<byte[]> nullText;
     private final List<RecordHeader> headers;
+    private final Optional<Duration> deliverAfter;
     private final Consumer<String> warnings;
     private long linesWithoutKey;
     private long keysNotUtf8;
@@ -51,6 +53,7 @@ public final class RecordMaker {
             Optional<byte[]> keySeparator,
             Optional<byte[]> nullText,
             List<RecordHeader> headers,
+            Optional<Duration> deliverAfter,
             Consumer<String> warnings) {
         Set<String> warned = new HashSet<>();
         this.warnings =
@@ -68,6 +71,7 @@ public final class RecordMaker {
         this.keySeparator = keySeparator;
         this.nullText = nullText;
         this.headers = headers;
+        this.deliverAfter = deliverAfter;
         check("--header ", headers);
     }
 
@@ -88,6 +92,7 @@ public final class RecordMaker {
                 Optional.empty(),
                 Optional.empty(),
                 List.of(),
+                Optional.empty(),
                 warning -> {});
     }
 
@@ -159,12 +164,12 @@ public final class RecordMaker {
     private ProducerRecord withOptions(ProducerRecord given) {
         ProducerRecord record =
                 partition.isPresent() ? given.withPartition(partition.getAsInt()) : given;
-        if (headers.isEmpty()) {
-            return record;
+        if (!headers.isEmpty()) {
+            List<RecordHeader> all = new ArrayList<>(record.headers());
+            all.addAll(headers);
+            record = record.withHeaders(all);
         }
-        List<RecordHeader> all = new ArrayList<>(record.headers());
-        all.addAll(headers);
-        return record.withHeaders(all);
+        return deliverAfter.map(record::withDeliverAfter).orElse(record);
     }
 
     static boolean isUtf8(byte[] bytes) {

@@ -480,6 +480,14 @@ public interface Admin {
     }
 
     /**
+     * Finds the jobs of a work queue that have a key, in any state. A broker reads the whole topic
+     * for that.
+     */
+    default CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException());
+    }
+
+    /**
      * Ends an unfinished job. If its previous state is HELD, the worker is told, and may still
      * finish it.
      */

@@ -277,6 +277,13 @@ final class RecordStreams {
                     404,
                     "The partition has no record at this offset. It was aborted or ends a transaction, or retention or compaction has removed it.");
         }
-        visit.render("record", "record", found.get(0), "decoders", wanted.decoders());
+        visit.render(
+                "record",
+                "record",
+                found.get(0),
+                "decoders",
+                wanted.decoders(),
+                "queues",
+                visit.want(visit.monitor().queues(), Visit.USUAL));
     }
 }

@@ -17,6 +17,8 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
 import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
@@ -355,6 +357,32 @@ class ConsoleIT {
         }
     }
 
+    private void pauseChoresAndCancelAJobByItsKey() {
+        click(AriaRole.BUTTON, "Pause");
+        click(AriaRole.BUTTON, "Pause queue");
+        expect(page.locator("#pause-button")).hasText("Resume");
+        TaskName job;
+        try (Producer producer = client.newProducer()) {
+            job =
+                    TaskName.of(
+                            producer.send(ProducerRecord.of("jobs", "order-17", "remind")).join());
+        }
+
+        page.navigate("/queue/jobs?queue=chores");
+        page.getByLabel("Or its key").fill("order-17");
+        click(AriaRole.BUTTON, "Search records");
+        page.locator("summary.record-line").click();
+        click(AriaRole.LINK, "Job in queue chores");
+        expect(page.locator("#job")).containsText("unread");
+        page.waitForLoadState();
+        click(AriaRole.BUTTON, "Cancel job");
+        inDialog("button.danger").click();
+
+        expect(page.locator("#job")).containsText("finished");
+        assertThat(client.admin().describeTask("chores", job).join().state())
+                .isEqualTo(TaskState.FINISHED);
+    }
+
     @Test
     void aQueueIsCreatedAndItsDeadLetterShowsItsErrorAsTextAndIsRedriven() throws Exception {
         fill("jobs", 1, 1);
@@ -393,6 +421,8 @@ class ConsoleIT {
         expect(page.locator("#dead-letters")).containsText("No dead letter waits");
         assertThat(client.admin().describeQueue("chores").join().unread()).hasValue(1);
 
+        page.navigate("/queue?queue=chores");
+        pauseChoresAndCancelAJobByItsKey();
         page.navigate("/queue?queue=chores");
         click(AriaRole.BUTTON, "Delete");
         inDialog("[name=confirm]").fill("chores");

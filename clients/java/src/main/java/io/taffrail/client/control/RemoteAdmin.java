@@ -441,6 +441,11 @@ public final class RemoteAdmin implements Admin {
     }
 
     @Override
+    public CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key) {
+        return tasks.find(queue, key).thenApply(Reply::values);
+    }
+
+    @Override
     public CompletableFuture<TaskChange> cancelTask(String queue, TaskName job) {
         return tasks.change(queue, TaskCalls.Action.CANCEL, job);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.ChangeTasksRequest;
 import io.taffrail.api.v1.ControlQueueRequest;
 import io.taffrail.api.v1.ListTasksRequest;
@@ -61,6 +62,14 @@ public final class TaskCalls {
                         request.addStates(
                                 io.taffrail.api.v1.TaskState.valueOf(STATE_PREFIX + state)));
         return listFrom(request, limit, new ArrayList<>());
+    }
+
+    /** Finds the jobs with a key, in any state. */
+    public CompletableFuture<List<Reply<TaskDescription>>> find(String queue, byte[] key) {
+        return listFrom(
+                ListTasksRequest.newBuilder().setQueue(queue).setKey(ByteString.copyFrom(key)),
+                Integer.MAX_VALUE,
+                new ArrayList<>());
     }
 
     private CompletableFuture<List<Reply<TaskDescription>>> listFrom(

@@ -309,7 +309,7 @@ public final class Worker implements TaskStream.Listener {
         opened.complete(null);
         for (Place place : lost) {
             LOG.warn(
-                    "queue {}: attempt {} for {} is lost, as after a timeout, a disconnection or a late success. Its handler is interrupted, and keeps its place until it ends",
+                    "queue {}: attempt {} for {} is lost, as after a cancellation, a timeout, a disconnection or a late success. Its handler is interrupted, and keeps its place until it ends",
                     queue,
                     place.task.getAttempt(),
                     place.name);

@@ -2,6 +2,7 @@
 package io.taffrail.node.queues;
 
 import static io.taffrail.client.TaffrailClient.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
@@ -267,6 +268,44 @@ class JobsIT {
         assertThat(await(admin.listTasks(name, Set.of(), 10)))
                 .extracting(left -> left.letter().orElseThrow())
                 .containsExactly(former, malformed);
+    }
+
+    @Test
+    void aKeyFindsItsJobsInAnyStateAndPartition() throws Exception {
+        TaskName dead = send(ProducerRecord.of(name, "ada", "first").withPartition(0));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            await(admin.pauseQueue(name));
+            awaitState(dead, TaskState.DEAD);
+        }
+        List<TaskName> jobs = new ArrayList<>(List.of(dead));
+        for (int i = 0; i < 110; i++) { // more than a page
+            send(ProducerRecord.of(name, "adam", "other").withPartition(1));
+            jobs.add(send(ProducerRecord.of(name, "ada", "later").withPartition(1)));
+        }
+        await(admin.cancelTask(name, jobs.get(1)));
+
+        List<TaskDescription> found = await(admin.findTasks(name, "ada".getBytes(UTF_8)));
+
+        assertThat(found).extracting(TaskDescription::name).containsExactlyElementsOf(jobs);
+        assertThat(found)
+                .extracting(TaskDescription::state)
+                .startsWith(TaskState.DEAD, TaskState.FINISHED, TaskState.UNREAD);
+        assertThat(await(admin.findTasks(name, new byte[0]))).isEmpty();
+    }
+
+    @Test
+    void theCommandLineSchedulesAJobAndFindsIt() throws Exception {
+        Taffrail taffrail = new Taffrail(folder, process.api());
+        taffrail.runHere("produce", name, "-k", "ada", "--message", "x", "--deliver-after", "1h")
+                .requireDone();
+
+        assertThat(queue("tasks", "--key", "ada").out()).contains("DUE", "unread");
+        assertThat(
+                        taffrail.runHere(
+                                        "produce", name, "--message", "x", "--deliver-after", "30d")
+                                .err())
+                .contains("raise its retention.ms");
     }
 
     @Test
