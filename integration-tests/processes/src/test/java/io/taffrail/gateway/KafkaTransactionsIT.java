@@ -3,6 +3,7 @@ package io.taffrail.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
@@ -21,6 +22,7 @@ import org.apache.kafka.clients.admin.ConsumerGroupDescription;
 import org.apache.kafka.clients.admin.ListConsumerGroupOffsetsOptions;
 import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.MemberToRemove;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.admin.TransactionDescription;
 import org.apache.kafka.clients.admin.TransactionState;
@@ -330,6 +332,31 @@ class KafkaTransactionsIT {
                         .common(),
                 new StringDeserializer(),
                 new StringDeserializer());
+    }
+
+    @Test
+    void aMemberCommitsNothingInATopicThatHasReplacedItsOwn() throws Exception {
+        List<NewTopic> topic = List.of(new NewTopic("kt-again", 1, (short) 1));
+        admin.createTopics(topic).all().get();
+        try (var member = member("kt-again", "consumer");
+                var producer = kafka.producer()) {
+            producer.send(new ProducerRecord<>("kt-again", "old")).get();
+            member.subscribe(List.of("kt-again"));
+            KafkaClients.read(member, 1);
+            admin.deleteTopics(List.of("kt-again")).all().get();
+            admin.createTopics(topic).all().get();
+
+            Throwable refusal =
+                    catchThrowable(
+                            () ->
+                                    member.commitSync(
+                                            Map.of(
+                                                    new TopicPartition("kt-again", 0),
+                                                    new OffsetAndMetadata(1)),
+                                            Duration.ofSeconds(1)));
+
+            assertThat(positions("kt-again", false)).as("after %s", refusal).isEmpty();
+        }
     }
 
     private static void closeEarly(KafkaConsumer<String, String> member) {

@@ -19,6 +19,7 @@ import io.taffrail.model.access.Permission;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 
 /** Calls for the cluster's rules, quotas and users, with the rights of a caller. */
 public final class Access {
@@ -39,6 +40,21 @@ public final class Access {
         return rights(caller).thenApply(own -> own.getEnforced() || !own.getPrincipal().isEmpty());
     }
 
+    public static CompletableFuture<Boolean> has(Caller caller, Permission permission) {
+        return permissions(caller).thenApply(allows -> allows.test(permission));
+    }
+
+    /** Completes with a test of the caller's present rules. */
+    public static CompletableFuture<Predicate<Permission>> permissions(Caller caller) {
+        return rights(caller)
+                .thenApply(
+                        own -> own.getRulesList().stream().map(AccessTranslator::toModel).toList())
+                .thenApply(
+                        rules ->
+                                permission ->
+                                        rules.stream().anyMatch(rule -> rule.allows(permission)));
+    }
+
     private static CompletableFuture<DescribeCallerResponse> rights(Caller caller) {
         return caller.call(
                 AdminServiceGrpc.getDescribeCallerMethod(),
@@ -50,16 +66,10 @@ public final class Access {
      * refused too. The broker refuses it, for its audit log.
      */
     public static CompletableFuture<?> requireAdministrator(Caller caller) {
-        return rights(caller)
+        return has(caller, Permission.onCluster(Operation.ADMIN))
                 .thenCompose(
-                        own ->
-                                own.getRulesList().stream()
-                                                .map(AccessTranslator::toModel)
-                                                .anyMatch(
-                                                        rule ->
-                                                                rule.allows(
-                                                                        Permission.onCluster(
-                                                                                Operation.ADMIN)))
+                        isAllowed ->
+                                isAllowed
                                         ? completedFuture(null)
                                         : send(caller, AccessChange.add()));
     }

@@ -15,6 +15,7 @@ import io.taffrail.api.v1.StagePositionsRequest;
 import io.taffrail.api.v1.StagePositionsResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
+import io.taffrail.kafka.cluster.Access;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.group.Beat;
@@ -27,9 +28,12 @@ import io.taffrail.kafka.group.Subscription;
 import io.taffrail.kafka.group.SyncAnswer;
 import io.taffrail.kafka.group.Terms;
 import io.taffrail.kafka.group.Verdict;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -80,9 +84,25 @@ public final class Coordinator {
                     new Identity(
                             sender.memberId(),
                             sender.instanceId(),
-                            members.principalOf(sender.memberId()).orElse(sender.principal()));
+                            members.principalOf(sender).orElse(sender.principal()));
             Verdict verdict = members.mayCommit(nowMs, member, generation, partitions);
             return verdict == Verdict.REBALANCE_IN_PROGRESS ? Verdict.NONE : verdict;
+        }
+
+        /**
+         * Names the topics that the member has read, so that a new one with such a name gets no
+         * position (N3).
+         */
+        List<GroupPosition> positionsIn(Map<String, UUID> topicIds) {
+            return positions.stream()
+                    .map(
+                            each ->
+                                    each.toBuilder()
+                                            .setTopicId(
+                                                    Objects.toString(
+                                                            topicIds.get(each.getTopic()), ""))
+                                            .build())
+                    .toList();
         }
     }
 
@@ -372,8 +392,9 @@ public final class Coordinator {
     }
 
     /**
-     * Removes members. After the last one, the lease is returned before the answer, so the client
-     * can delete or reset the group at once.
+     * Removes members, and those of other principals only for a caller that may alter the group.
+     * After the last one, the lease is returned before the answer, so the client can delete or
+     * reset the group at once.
      */
     public CompletableFuture<List<Verdict>> leave(
             Caller caller, String groupId, List<Identity> senders) {
@@ -382,16 +403,45 @@ public final class Coordinator {
                 groupId,
                 verdict -> Collections.nCopies(senders.size(), verdict),
                 () -> {
-                    List<Verdict> verdicts =
+                    boolean namesOthers =
                             senders.stream()
-                                    .map(
-                                            sender ->
-                                                    groupOf(groupId, caller, sender)
-                                                            .members()
-                                                            .leave(nowMs(), sender))
-                                    .toList();
-                    return keeper.releaseIfUnused(groupId).thenApply(done -> verdicts);
+                                    .anyMatch(sender -> !ownerOf(groupId, sender).equals(sender));
+                    CompletableFuture<Boolean> isOperator =
+                            namesOthers
+                                    ? Access.has(
+                                            caller.on(thread),
+                                            Permission.onGroup(Operation.ALTER, groupId))
+                                    : completedFuture(false);
+                    return isOperator.thenCompose(
+                            mayAlter -> remove(caller, groupId, senders, mayAlter));
                 });
+    }
+
+    private CompletableFuture<List<Verdict>> remove(
+            Caller caller, String groupId, List<Identity> senders, boolean mayAlter) {
+        List<Verdict> verdicts =
+                senders.stream()
+                        .map(
+                                sender ->
+                                        groupOf(groupId, caller, sender)
+                                                .members()
+                                                .leave(
+                                                        nowMs(),
+                                                        mayAlter
+                                                                ? ownerOf(groupId, sender)
+                                                                : sender))
+                        .toList();
+        return keeper.releaseIfUnused(groupId).thenApply(done -> verdicts);
+    }
+
+    /** Returns the same names with the principal of the member that has them, if there is one. */
+    private Identity ownerOf(String groupId, Identity named) {
+        return new Identity(
+                named.memberId(),
+                named.instanceId(),
+                keeper.find(groupId)
+                        .flatMap(group -> group.members().principalOf(named))
+                        .orElse(named.principal()));
     }
 
     public CompletableFuture<Committed> commit(Caller caller, Commit commit) {
@@ -409,9 +459,10 @@ public final class Coordinator {
 
     private CompletableFuture<Committed> store(Caller caller, Commit commit) {
         String groupId = commit.groupId;
-        List<GroupPosition> positions = commit.positions;
-        Verdict verdict =
-                commit.verdictIn(groupOf(groupId, caller, commit.sender).members(), nowMs());
+        HostedGroup hosted = groupOf(groupId, caller, commit.sender);
+        List<GroupPosition> positions =
+                commit.positionsIn(hosted.consumers.topicIdsOf(commit.sender.memberId()));
+        Verdict verdict = commit.verdictIn(hosted.members(), nowMs());
         if (verdict != Verdict.NONE || positions.isEmpty()) {
             return completedFuture(new Committed(verdict, List.of()));
         }

@@ -56,7 +56,7 @@ public final class ClassicGroup implements Membership {
      */
     public void join(
             long nowMs, Identity sender, Terms terms, String newId, Consumer<JoinAnswer> reply) {
-        Verdict verdict = checkJoin(sender, terms);
+        Verdict verdict = checkJoin(nowMs, sender, terms);
         Optional<Member> known = members.withId(sender.memberId());
         Identity named = new Identity(newId, sender.instanceId(), sender.principal());
         if (verdict != Verdict.NONE) {
@@ -75,7 +75,7 @@ public final class ClassicGroup implements Membership {
         }
     }
 
-    private Verdict checkJoin(Identity sender, Terms terms) {
+    private Verdict checkJoin(long nowMs, Identity sender, Terms terms) {
         if (terms.sessionTimeoutMs() < MIN_SESSION_MS
                 || terms.sessionTimeoutMs() > MAX_SESSION_MS) {
             return Verdict.INVALID_SESSION_TIMEOUT;
@@ -91,9 +91,12 @@ public final class ClassicGroup implements Membership {
                     : members.check(sender);
         }
         if (instance.isPresent()) {
+            // Another user evicts no live member, but waits, as when an application moves to a new
+            // user.
             return instance.get().identity.principal().equals(sender.principal())
+                            || instance.get().hasMissedAHeartbeat(nowMs)
                     ? Verdict.NONE
-                    : Verdict.FENCED_INSTANCE_ID;
+                    : Verdict.COORDINATOR_LOAD_IN_PROGRESS;
         }
         return members.all().size() + offeredIds.size() < MAX_MEMBERS
                 ? Verdict.NONE
@@ -416,7 +419,9 @@ public final class ClassicGroup implements Membership {
     }
 
     @Override
-    public Optional<String> principalOf(String memberId) {
-        return members.withId(memberId).map(member -> member.identity.principal());
+    public Optional<String> principalOf(Identity named) {
+        return members.withId(named.memberId())
+                .or(() -> members.instanceOf(named))
+                .map(member -> member.identity.principal());
     }
 }

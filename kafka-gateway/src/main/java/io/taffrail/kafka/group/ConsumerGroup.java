@@ -123,9 +123,22 @@ public final class ConsumerGroup implements Membership {
     }
 
     @Override
-    public Optional<String> principalOf(String memberId) {
-        return Optional.ofNullable(members.get(memberId))
+    public Optional<String> principalOf(Identity named) {
+        return Optional.ofNullable(members.get(named.memberId()))
+                .or(() -> named.instanceId().map(instances::get))
                 .map(member -> member.identity.principal());
+    }
+
+    /** Returns the ids of the topics in which a member has partitions, by their names. */
+    public Map<String, UUID> topicIdsOf(String memberId) {
+        Map<String, UUID> ids = new HashMap<>();
+        if (members.containsKey(memberId)) {
+            members.get(memberId)
+                    .held
+                    .keySet()
+                    .forEach(each -> ids.put(each.topic(), each.topicId()));
+        }
+        return ids;
     }
 
     private Optional<ConsumerMember> find(Identity sender) {
@@ -141,9 +154,7 @@ public final class ConsumerGroup implements Membership {
             return Verdict.UNKNOWN_MEMBER_ID;
         }
         if (known == null && instance != null) {
-            if (!instance.identity.principal().equals(sender.principal())) {
-                return Verdict.FENCED_INSTANCE_ID;
-            }
+
             if (!instance.isPaused()) {
                 return Verdict.UNRELEASED_INSTANCE_ID;
             }

@@ -38,6 +38,14 @@ final class Member {
         return joining == null && syncing == null && nowMs >= sessionEndMs;
     }
 
+    /**
+     * Returns whether it was silent for a third of its session, the longest interval that Kafka
+     * recommends.
+     */
+    boolean hasMissedAHeartbeat(long nowMs) {
+        return isExpired(nowMs + terms.sessionTimeoutMs() * 2L / 3);
+    }
+
     boolean isJoining() {
         return joining != null;
     }

@@ -32,8 +32,8 @@ public sealed interface Membership permits ClassicGroup, ConsumerGroup {
 
     boolean has(Identity sender);
 
-    /** Returns the principal that has joined with this member id. */
-    Optional<String> principalOf(String memberId);
+    /** Returns the principal that has joined with this member id, or else with this instance id. */
+    Optional<String> principalOf(Identity named);
 
     /** Returns a number that rises whenever assignments or their owners change. */
     long revision();

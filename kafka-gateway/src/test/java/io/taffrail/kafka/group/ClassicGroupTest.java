@@ -178,7 +178,17 @@ class ClassicGroupTest {
                 .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
         assertThat(group.leave(nowMs, stranger)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
         join("m", new Identity("", Optional.of("pod"), "mallory"), terms(false, "range"));
-        assertThat(joined.get("m").verdict()).isEqualTo(Verdict.FENCED_INSTANCE_ID);
+        assertThat(joined.get("m").verdict()).isEqualTo(Verdict.COORDINATOR_LOAD_IN_PROGRESS);
+        assertThat(ids()).containsExactly("a", "b");
+    }
+
+    @Test
+    void aStaticMemberRestartsAsAnotherUser() {
+        stableWithTwo();
+        pass(SESSION_MS / 2);
+        join("c", new Identity("", Optional.of("pod"), "successor"), terms(false, "range"));
+        assertThat(joined.get("c").verdict()).isEqualTo(Verdict.NONE);
+        assertThat(ids()).containsExactly("a", "c");
     }
 
     @Test

@@ -143,19 +143,23 @@ class ConsumerGroupTest {
 
         send(sender("static-1"), Beat.PAUSES, Set.of());
         beat("a");
-        assertThat(
-                        send(
-                                        new Identity(
-                                                "thief", Optional.of("instance"), "token:other"),
-                                        0,
-                                        Set.of())
-                                .verdict())
-                .isEqualTo(Verdict.FENCED_INSTANCE_ID);
         beat("static-2");
 
         assertThat(owned.get("static-2")).isEqualTo(owned.get("static-1")).hasSize(1);
         assertThat(epochs.get("a")).isEqualTo(epoch);
         assertThat(beat("static-1")).isEqualTo(Verdict.FENCED_INSTANCE_ID);
+    }
+
+    @Test
+    void anotherUserGetsTheInstanceOnlyOfAMemberThatHasStopped() {
+        Identity successor = new Identity("next", Optional.of("instance"), "token:other");
+        beat("static-1");
+        assertThat(send(successor, Beat.JOINS, Set.of()).verdict())
+                .isEqualTo(Verdict.UNRELEASED_INSTANCE_ID);
+
+        send(sender("static-1"), Beat.PAUSES, Set.of());
+
+        assertThat(send(successor, Beat.JOINS, Set.of()).verdict()).isEqualTo(Verdict.NONE);
     }
 
     @Test
