@@ -15,9 +15,17 @@ import java.util.regex.Pattern;
 final class ConfigSources {
     static final String PREFIX = "TAFFRAIL_";
 
-    /** Variables that the launcher and the command-line client read. */
+    /**
+     * Variables that the launcher and the command-line client read, and the usual ones of install
+     * scripts.
+     */
     private static final Set<String> OF_OTHERS =
-            Set.of("TAFFRAIL_JAVA_OPTS", "TAFFRAIL_BOOTSTRAP", "TAFFRAIL_PROFILE");
+            Set.of(
+                    "TAFFRAIL_JAVA_OPTS",
+                    "TAFFRAIL_BOOTSTRAP",
+                    "TAFFRAIL_PROFILE",
+                    "TAFFRAIL_HOME",
+                    "TAFFRAIL_VERSION");
 
     /**
      * Variables that Kubernetes sets in every container of a namespace that has a Service whose

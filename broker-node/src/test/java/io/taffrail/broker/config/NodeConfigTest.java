@@ -496,11 +496,20 @@ final class NodeConfigTest {
                 NodeConfig.load(
                         Optional.empty(),
                         Map.of(
-                                "TAFFRAIL_JAVA_OPTS", "-Xmx1g",
-                                "TAFFRAIL_PORT", "tcp://10.0.0.1:9650",
-                                "TAFFRAIL_PORT_9650_TCP_ADDR", "10.0.0.1",
-                                "TAFFRAIL_BROKERS_SERVICE_HOST", "10.0.0.1",
-                                "TAFFRAIL_SERVICE_PORT_API", "9650"),
+                                "TAFFRAIL_JAVA_OPTS",
+                                "-Xmx1g",
+                                "TAFFRAIL_HOME",
+                                "/opt/taffrail",
+                                "TAFFRAIL_VERSION",
+                                "1.1.0",
+                                "TAFFRAIL_PORT",
+                                "tcp://10.0.0.1:9650",
+                                "TAFFRAIL_PORT_9650_TCP_ADDR",
+                                "10.0.0.1",
+                                "TAFFRAIL_BROKERS_SERVICE_HOST",
+                                "10.0.0.1",
+                                "TAFFRAIL_SERVICE_PORT_API",
+                                "9650"),
                         List.of());
         assertThat(config).isEqualTo(sets());
     }
