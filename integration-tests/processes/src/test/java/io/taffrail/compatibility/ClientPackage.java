@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.compatibility;
 
+import io.taffrail.client.Credentials;
 import io.taffrail.conformance.NodePackage;
 import io.taffrail.node.Command;
 import io.taffrail.node.polyglot.Python;
@@ -10,6 +11,7 @@ import java.nio.file.Path;
 import java.util.Locale;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /** Client package of this tree or of a released one, which is used from a copy of its folder. */
 enum ClientPackage {
@@ -102,9 +104,27 @@ enum ClientPackage {
 
     /** Runs source code that uses an installed package, and returns its stdout. */
     String run(Path copy, String code) throws IOException {
+        return run(copy, code, command -> command);
+    }
+
+    /** Does the same as a user with a password. */
+    String runAs(Credentials user, Path copy, String code) throws IOException {
+        return run(
+                copy,
+                code,
+                command ->
+                        command.with(
+                                        "TAFFRAIL_CLIENT_TLS_CA",
+                                        user.tlsCa().orElseThrow().toString())
+                                .with(
+                                        "TAFFRAIL_CLIENT_TOKEN_FILE",
+                                        user.tokenFile().orElseThrow().toString()));
+    }
+
+    private String run(Path copy, String code, UnaryOperator<Command> setting) throws IOException {
         Path program = Files.writeString(copy.resolve("main." + extension), code);
         Path output = copy.resolve("output.txt");
-        command(copy, program).in(copy).printingTo(output).run().requireDone();
+        setting.apply(command(copy, program)).in(copy).printingTo(output).run().requireDone();
         return Files.readString(output);
     }
 }

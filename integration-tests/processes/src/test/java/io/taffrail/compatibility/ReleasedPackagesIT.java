@@ -3,11 +3,15 @@ package io.taffrail.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.client.Credentials;
 import io.taffrail.manual.Page;
+import io.taffrail.model.access.AccessChange;
+import io.taffrail.model.access.AccessRule;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import io.taffrail.node.SharedNode;
+import io.taffrail.node.security.SecuredNode;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
@@ -60,11 +64,14 @@ class ReleasedPackagesIT {
         return calls;
     }
 
-    /** Runs the first example of the released README, which produces and consumes in a group. */
+    /**
+     * Runs the first example of the released README, which produces and consumes in a group, also
+     * with a password.
+     */
     @ParameterizedTest
     @EnumSource
     void theReleasedPackageHasTheListedNamesAndWorksWithThisBuild(
-            ClientPackage client, NodeProcess node) throws Exception {
+            ClientPackage client, NodeProcess node, @TempDir Path other) throws Exception {
         client.install(ReleasedBuild.sources(Release.latest()), copy);
         client.released().requireRecorded(Release.latest(), client.names(copy));
 
@@ -74,10 +81,27 @@ class ReleasedPackagesIT {
                         .map(Page.Block::code)
                         .toList();
         assertThat(blocks.get(0)).contains("localhost:9650");
-        String example =
-                blocks.get(0)
-                        .replace("localhost:9650", node.api().toString())
-                        .replaceAll("orders|billing", "released-" + client);
-        assertThat(client.run(copy, example)).isEqualTo(blocks.get(1));
+        String example = blocks.get(0).replaceAll("orders|billing", "released-" + client);
+
+        assertThat(client.run(copy, example.replace("localhost:9650", node.api().toString())))
+                .isEqualTo(blocks.get(1));
+        try (SecuredNode secured = SecuredNode.start(other, NodeProcess.SHORT_LIVED)) {
+            Credentials user = secured.user("old");
+            secured.admin()
+                    .alterAccess(
+                            AccessChange.add(
+                                    AccessRule.parse("token:old", "create", "topic:*"),
+                                    AccessRule.parse("token:old", "write", "topic:*"),
+                                    AccessRule.parse("token:old", "read", "topic:*"),
+                                    AccessRule.parse("token:old", "read", "group:*")))
+                    .join();
+            assertThat(
+                            client.runAs(
+                                    user,
+                                    copy,
+                                    example.replace(
+                                            "localhost:9650", secured.process().api().toString())))
+                    .isEqualTo(blocks.get(1));
+        }
     }
 }
