@@ -24,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -34,6 +35,13 @@ import java.util.function.Supplier;
 final class Guesses implements AutoCloseable {
     static final int FREE_FAILURES = 10;
     static final int SECONDS_PER_FAILURE = 5;
+
+    /**
+     * Cost of a failure soon after a change of the password. A new salt makes programs with the
+     * former one look like guessers.
+     */
+    static final int MS_PER_FAILURE_AFTER_A_CHANGE = 100;
+
     static final int MAX_WAITING_OF_AN_ADDRESS = 100;
     private static final int MAX_WAITING = 2_000;
     private static final int SOURCE_BYTES = 400;
@@ -54,13 +62,15 @@ final class Guesses implements AutoCloseable {
     private record Source(String name, String network) {}
 
     private static final class Standing {
-        final RateLimit failures;
+        final String name;
+        final RateLimit failures; // in milliseconds
         int waiting;
 
-        Standing(long nowNanos) {
+        Standing(String name, long nowNanos) {
+            this.name = name;
             failures =
                     new RateLimit(
-                            1,
+                            1_000,
                             Duration.ofSeconds((FREE_FAILURES - 1L) * SECONDS_PER_FAILURE),
                             nowNanos);
         }
@@ -69,6 +79,7 @@ final class Guesses implements AutoCloseable {
     private record Attempt(Standing standing, Check check, CompletableFuture<UserKey> result) {}
 
     private final Clock clock;
+    private final Predicate<String> hasNewPassword;
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(
                     new ThreadFactoryBuilder().setNameFormat("passwords").setDaemon(true).build());
@@ -79,8 +90,9 @@ final class Guesses implements AutoCloseable {
             new LinkedHashMap<>(); // the next network first
     private int waiting;
 
-    Guesses(Clock clock, long cacheBytes) {
+    Guesses(Clock clock, Predicate<String> hasNewPassword, long cacheBytes) {
         this.clock = clock;
+        this.hasNewPassword = hasNewPassword;
         this.sources =
                 CacheBuilder.newBuilder()
                         .concurrencyLevel(1)
@@ -109,7 +121,7 @@ final class Guesses implements AutoCloseable {
                 sources.asMap()
                         .computeIfAbsent(
                                 hasRoom || former != null ? source : new Source("", network),
-                                first -> new Standing(clock.nanoTime()));
+                                first -> new Standing(first.name, clock.nanoTime()));
         boolean isFirst = standing.waiting == 0 && !isBlocked(standing);
         Optional<UserKey> known = isFirst ? quick.get() : Optional.empty();
         if (known.isPresent()) {
@@ -154,7 +166,11 @@ final class Guesses implements AutoCloseable {
     }
 
     private void countFailure(Standing standing) {
-        standing.failures.take(SECONDS_PER_FAILURE, clock.nanoTime());
+        standing.failures.take(
+                hasNewPassword.test(standing.name)
+                        ? MS_PER_FAILURE_AFTER_A_CHANGE
+                        : SECONDS_PER_FAILURE * 1_000L,
+                clock.nanoTime());
     }
 
     private synchronized Attempt takeNext() {

@@ -52,9 +52,10 @@ final class Passwords implements AutoCloseable {
             long cacheBytes) {
         this.metadata = metadata;
         this.clusterId = clusterId;
-        this.guesses = new Guesses(clock, cacheBytes / 2);
+
         this.proved = CacheBuilder.newBuilder().maximumSize(cacheBytes / 4 / PROVED_BYTES).build();
-        this.former = new FormerPasswords(cacheBytes / 4 / PROVED_BYTES);
+        this.former = new FormerPasswords(clock, cacheBytes / 4 / PROVED_BYTES);
+        this.guesses = new Guesses(clock, former::hasJustChanged, cacheBytes / 2);
     }
 
     /** Notes changed passwords. Call this regularly. */

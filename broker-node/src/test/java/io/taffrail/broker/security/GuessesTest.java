@@ -36,7 +36,7 @@ final class GuessesTest {
     private static final Supplier<Optional<UserKey>> WRONG = Optional::empty;
 
     private final SimulatedClock clock = new SimulatedClock();
-    private final Guesses guesses = new Guesses(clock, 200_000); // 500 entries
+    private final Guesses guesses = new Guesses(clock, "rotated"::equals, 200_000); // 500 entries
 
     @AfterEach
     void close() {
@@ -148,5 +148,20 @@ final class GuessesTest {
 
         assertThat(other.join()).isEqualTo("accepted");
         assertThat(attempt("a", "10.0.0.1", RIGHT)).isEqualTo("OVERLOADED");
+    }
+
+    @Test
+    void programsWithAFormerPasswordLeaveRoomForThoseWithTheNewOne() {
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(attempt("rotated", "192.0.2.1", WRONG)).isEqualTo("BAD_CREDENTIALS");
+            clock.advance(Duration.ofMillis(Guesses.MS_PER_FAILURE_AFTER_A_CHANGE));
+        }
+        assertThat(attempt("rotated", "192.0.2.1", RIGHT)).isEqualTo("accepted");
+
+        assertThat(
+                        Stream.generate(() -> attempt("rotated", "192.0.2.1", WRONG))
+                                .limit(500)
+                                .toList())
+                .endsWith("OVERLOADED");
     }
 }
