@@ -56,9 +56,7 @@ final class ExpiringCertificates {
 
     synchronized void onUse(String subject, Instant validFrom, Instant expiry) {
         Instant now = Instant.ofEpochMilli(clock.wallMs());
-        // Machines renew a short-lived certificate before its last fifth.
-        Duration notice = Comparators.min(NOTICE, Duration.between(validFrom, expiry).dividedBy(5));
-        if (now.plus(notice).isBefore(expiry)) {
+        if (!isSoon(now, validFrom, expiry)) {
             subjects.computeIfPresent(
                     subject, (same, use) -> new Use(use.last, MEMORY_AFTER_RENEWAL));
         } else if (subjects.containsKey(subject)) {
@@ -67,6 +65,15 @@ final class ExpiringCertificates {
             subjects.put(subject, new Use(now, MEMORY));
             LOG.warn("the client certificate of {} expires at {}: renew it", subject, expiry);
         }
+    }
+
+    /**
+     * Returns whether a certificate needs attention. Machines renew a short-lived one before its
+     * last fifth.
+     */
+    static boolean isSoon(Instant now, Instant validFrom, Instant expiry) {
+        return !now.plus(Comparators.min(NOTICE, Duration.between(validFrom, expiry).dividedBy(5)))
+                .isBefore(expiry);
     }
 
     synchronized int count() {

@@ -64,6 +64,7 @@ public final class NodeSecurity implements AutoCloseable {
     private final Gate gate;
     private final ExpiringCertificates expiring;
     private volatile String reloadProblem = "";
+    private String loggedExpiry = ""; // for the thread that reloads
 
     /**
      * Reads the configured files.
@@ -200,6 +201,12 @@ public final class NodeSecurity implements AutoCloseable {
             }
             reloadProblem = String.valueOf(e.getMessage());
         }
+        Optional<String> expiry = expiryNotice().filter(text -> !text.equals(loggedExpiry));
+        expiry.ifPresent(
+                text -> {
+                    LOG.warn("{}. To renew it, see {}", text, ADD_A_HOST);
+                    loggedExpiry = text;
+                });
     }
 
     private void checkRenewal(NodeTls inUse, NodeTls next) throws IOException {
@@ -216,6 +223,12 @@ public final class NodeSecurity implements AutoCloseable {
     /** Returns what this node knows for the cluster's health. Does not block. */
     public List<HealthProblem> notices() {
         List<HealthProblem> notices = new ArrayList<>();
+        expiryNotice()
+                .ifPresent(
+                        text ->
+                                notices.add(
+                                        HealthKind.CERTIFICATE_EXPIRING.problem(
+                                                text, "renew it: see " + ADD_A_HOST)));
         int subjects = expiring.count();
         if (subjects > 0) {
             notices.add(
@@ -240,6 +253,19 @@ public final class NodeSecurity implements AutoCloseable {
             notices.add(cannotLoad("jwt.keys"));
         }
         return notices;
+    }
+
+    private Optional<String> expiryNotice() {
+        Instant now = Instant.ofEpochMilli(clock.wallMs());
+        Instant expiry = tls.get().expiry();
+        return !tls.get().expiresSoon(now)
+                ? Optional.empty()
+                : Optional.of(
+                        "the certificate of the node on %s %s at %s"
+                                .formatted(
+                                        host,
+                                        now.isAfter(expiry) ? "has expired" : "expires",
+                                        expiry));
     }
 
     private HealthProblem cannotLoad(String what) {

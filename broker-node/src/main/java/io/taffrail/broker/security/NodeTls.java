@@ -114,6 +114,17 @@ record NodeTls(
                 .orElseThrow();
     }
 
+    boolean expiresSoon(Instant now) {
+        return Stream.of(own.chain(), shown.chain())
+                .flatMap(Stream::of)
+                .anyMatch(
+                        each ->
+                                ExpiringCertificates.isSoon(
+                                        now,
+                                        each.getNotBefore().toInstant(),
+                                        each.getNotAfter().toInstant()));
+    }
+
     Optional<String> keyWarning() {
         return own.keyWarning().or(shown::keyWarning);
     }

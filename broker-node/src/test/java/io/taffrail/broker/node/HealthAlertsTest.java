@@ -71,6 +71,9 @@ class HealthAlertsTest {
                             "taffrail_tls_client_certificates_expiring"),
                     Map.entry(
                             HealthKind.SECURITY_RELOAD_FAILING, "taffrail_security_reload_failing"),
+                    Map.entry(
+                            HealthKind.CERTIFICATE_EXPIRING,
+                            "taffrail_tls_certificate_expiry_seconds"),
                     Map.entry(HealthKind.HOST_NOT_CERTIFIED, "taffrail_tls_uncertified_hosts"),
                     Map.entry(HealthKind.QUEUE_HELD_UP, "taffrail_queue_held_up"),
                     Map.entry(HealthKind.TIER_STORE_FAILING, "taffrail_tier_store_available"),

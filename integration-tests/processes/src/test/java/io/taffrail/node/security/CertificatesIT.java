@@ -42,7 +42,8 @@ class CertificatesIT {
     private static Issued authority;
     private static Issued outside;
     private static Instant firstExpiry;
-    private static double firstExpiryMetric; // read before a test renews the certificate
+    private static double firstExpiryMetric;
+    private static String firstHealth; // read before a test renews the certificate
     private static Credentials administrator;
     private static HostPort raft;
     private static NodeProcess node;
@@ -81,6 +82,9 @@ class CertificatesIT {
                                 "security.administrators=cert:admin",
                                 "raft.listen=" + raft));
         firstExpiryMetric = node.metric("taffrail_tls_certificate_expiry_seconds");
+        try (TaffrailClient client = client()) {
+            firstHealth = client.admin().describeHealth().join().toString();
+        }
     }
 
     @AfterAll
@@ -176,6 +180,12 @@ class CertificatesIT {
                     () -> node.log().substring(logged).contains("Raft handshake"));
             assertThat(node.log().substring(logged)).contains("CN=node expired at");
         }
+    }
+
+    @Test
+    void healthAndTheLogSayThatItsOwnChainExpires() throws Exception {
+        assertThat(firstHealth).contains("the certificate of the node on", "expires at");
+        Deadline.await("the log says so", () -> node.log().contains("To renew it, see"));
     }
 
     @Test
