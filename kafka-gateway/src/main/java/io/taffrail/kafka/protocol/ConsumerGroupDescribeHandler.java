@@ -27,7 +27,8 @@ final class ConsumerGroupDescribeHandler {
 
     static CompletableFuture<ConsumerGroupDescribeResponseData> answer(
             ConsumerGroupDescribeRequestData request, Call call) {
-        return call.each(
+        var groups =
+                call.each(
                         request.groupIds(),
                         id ->
                                 describe(call, id)
@@ -37,7 +38,18 @@ final class ConsumerGroupDescribeHandler {
                                                                 KafkaErrors.ofGroup(
                                                                         Failures.of(thrown)),
                                                                 Failures.of(thrown).message()))
-                                        .thenApply(group -> group.setGroupId(id)))
+                                        .thenApply(group -> group.setGroupId(id)));
+        return AuthorizedOperations.ifAsked(
+                        request.includeAuthorizedOperations(),
+                        call,
+                        groups,
+                        (allowed, all) ->
+                                all.stream()
+                                        .filter(group -> group.errorCode() == 0)
+                                        .forEach(
+                                                group ->
+                                                        group.setAuthorizedOperations(
+                                                                allowed.onGroup(group.groupId()))))
                 .thenApply(new ConsumerGroupDescribeResponseData()::setGroups);
     }
 

@@ -23,11 +23,15 @@ final class DescribeClusterHandler {
                     response.setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
                             .setErrorMessage("Taffrail's Kafka gateway has no controllers"));
         }
-        return Topics.leaders(call.caller(), List.of())
-                .thenApply(
-                        state ->
-                                describe(call.peers().topology(state))
-                                        .setClusterId(state.getClusterId()));
+        return AuthorizedOperations.ifAsked(
+                request.includeClusterAuthorizedOperations(),
+                call,
+                Topics.leaders(call.caller(), List.of())
+                        .thenApply(
+                                state ->
+                                        describe(call.peers().topology(state))
+                                                .setClusterId(state.getClusterId())),
+                (allowed, cluster) -> cluster.setClusterAuthorizedOperations(allowed.onCluster()));
     }
 
     private static DescribeClusterResponseData describe(Topology topology) {

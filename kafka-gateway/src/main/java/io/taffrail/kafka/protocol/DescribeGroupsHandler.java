@@ -21,7 +21,8 @@ final class DescribeGroupsHandler {
 
     static CompletableFuture<DescribeGroupsResponseData> answer(
             DescribeGroupsRequestData request, Call call) {
-        return call.each(
+        var groups =
+                call.each(
                         request.groups(),
                         id ->
                                 describe(call, id)
@@ -33,7 +34,18 @@ final class DescribeGroupsHandler {
                                                                                         Failures.of(
                                                                                                 thrown))
                                                                                 .code()))
-                                        .thenApply(group -> group.setGroupId(id)))
+                                        .thenApply(group -> group.setGroupId(id)));
+        return AuthorizedOperations.ifAsked(
+                        request.includeAuthorizedOperations(),
+                        call,
+                        groups,
+                        (allowed, all) ->
+                                all.stream()
+                                        .filter(group -> group.errorCode() == 0)
+                                        .forEach(
+                                                group ->
+                                                        group.setAuthorizedOperations(
+                                                                allowed.onGroup(group.groupId()))))
                 .thenApply(new DescribeGroupsResponseData()::setGroups);
     }
 

@@ -43,6 +43,29 @@ final class MetadataHandler {
     private MetadataHandler() {}
 
     static CompletableFuture<MetadataResponseData> answer(MetadataRequestData request, Call call) {
+        return AuthorizedOperations.ifAsked(
+                request.includeTopicAuthorizedOperations()
+                        || request.includeClusterAuthorizedOperations(),
+                call,
+                find(request, call),
+                (allowed, response) -> {
+                    if (request.includeClusterAuthorizedOperations()) {
+                        response.setClusterAuthorizedOperations(allowed.onCluster());
+                    }
+                    response.topics().stream()
+                            .filter(
+                                    topic ->
+                                            request.includeTopicAuthorizedOperations()
+                                                    && topic.errorCode() == 0)
+                            .forEach(
+                                    topic ->
+                                            topic.setTopicAuthorizedOperations(
+                                                    allowed.onTopic(topic.name())));
+                });
+    }
+
+    private static CompletableFuture<MetadataResponseData> find(
+            MetadataRequestData request, Call call) {
         if (request.topics() == null || (request.topics().isEmpty() && call.version() == 0)) {
             return Topics.names(call.caller())
                     .thenApply(

@@ -4,10 +4,12 @@ package io.taffrail.kafka.protocol;
 import com.google.common.collect.Lists;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Groups;
 import io.taffrail.kafka.cluster.Partition;
+import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.kafka.group.Verdict;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -16,6 +18,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
@@ -92,13 +97,62 @@ final class OffsetFetchHandler {
         return call.coordinator()
                 .afterCommits(group.groupId())
                 .thenCompose(done -> Groups.positions(caller, group.groupId(), isStable))
-                .thenApply(positions -> describe(group, positions, Errors.NONE))
+                .thenCompose(
+                        positions ->
+                                deniedTopics(call, group, positions)
+                                        .thenApply(
+                                                denied ->
+                                                        refuse(
+                                                                denied,
+                                                                describe(
+                                                                        group,
+                                                                        positions,
+                                                                        Errors.NONE))))
                 .exceptionally(
                         thrown ->
                                 describe(
                                         group,
                                         Groups.Positions.NONE,
                                         KafkaErrors.ofGroup(Failures.of(thrown))));
+    }
+
+    /**
+     * Finds the named topics whose positions the cluster hides from the caller. They must not pass
+     * for new ones.
+     */
+    private static CompletableFuture<List<String>> deniedTopics(
+            Call call, OffsetFetchRequestGroup group, Groups.Positions positions) {
+        Set<String> seen =
+                positions.committed().stream()
+                        .map(GroupPosition::getTopic)
+                        .collect(Collectors.toSet());
+        List<String> doubtful =
+                Stream.ofNullable(group.topics())
+                        .flatMap(List::stream)
+                        .map(OffsetFetchRequestTopics::name)
+                        .filter(
+                                name ->
+                                        !seen.contains(name)
+                                                && Topic.isValid(name)
+                                                && !InternalTopics.contains(name))
+                        .distinct()
+                        .toList();
+        return doubtful.isEmpty() || call.session.isAnonymous()
+                ? CompletableFuture.completedFuture(List.of())
+                : Topics.leaders(call.caller(), doubtful)
+                        .thenApply(WatchTopicsResponse::getDeniedTopicsList);
+    }
+
+    private static OffsetFetchResponseGroup refuse(
+            List<String> denied, OffsetFetchResponseGroup answer) {
+        Set<String> names = Set.copyOf(denied);
+        answer.topics().stream()
+                .filter(topic -> names.contains(topic.name()))
+                .flatMap(topic -> topic.partitions().stream())
+                .forEach(
+                        partition ->
+                                partition.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code()));
+        return answer;
     }
 
     private static OffsetFetchResponseGroup describe(
