@@ -369,14 +369,16 @@ final class RecoveryPointMethods {
                             .filter(user -> view.image().access().user(user.name()).isEmpty())
                             .toList();
             List<AccessChange> batches = new ArrayList<>();
+            // Users come first, or an issuer's tokens with their names would have their rules (U7).
+            Lists.partition(users, ACCESS_BATCH)
+                    .forEach(part -> batches.add(AccessChange.add().withUsers(part)));
             Lists.partition(all.added(), ACCESS_BATCH)
                     .forEach(part -> batches.add(new AccessChange(part, List.of(), List.of())));
             Lists.partition(all.quotas(), ACCESS_BATCH)
                     .forEach(part -> batches.add(new AccessChange(List.of(), List.of(), part)));
             Lists.partition(all.addedAcls(), ACCESS_BATCH)
                     .forEach(part -> batches.add(AccessChange.ofAcls(part, List.of())));
-            Lists.partition(users, ACCESS_BATCH)
-                    .forEach(part -> batches.add(AccessChange.add().withUsers(part)));
+
             return batches;
         }
     }

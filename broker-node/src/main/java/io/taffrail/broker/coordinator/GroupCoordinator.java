@@ -68,7 +68,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final PendingInquiries inquiries;
     private final ExpiryWatch expiry;
 
-    private CoordinatorState state;
+    private volatile CoordinatorState state; // other threads only look up the principals of writers
     private List<WaitingEvent> deciding = List.of(); // neither waiting nor in the outbox
     private Optional<Lease> growth =
             Optional.empty(); // while the records of a decision are written
@@ -120,6 +120,20 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         environment.run(
                 () -> add(new WaitingEvent(event, Optional.of(reply::complete), Optional.empty())));
         return reply;
+    }
+
+    /**
+     * Returns whether a writer belongs to another principal. A client can find an id whose short
+     * hash fits two (G17).
+     */
+    public boolean isForeignWriter(long writerId, Optional<String> principal) {
+        return principal.isPresent()
+                && state.table()
+                        .writers()
+                        .find(writerId)
+                        .flatMap(writer -> writer.terms().principal())
+                        .filter(own -> !own.equals(principal.get()))
+                        .isPresent();
     }
 
     /**

@@ -15,6 +15,7 @@ import io.taffrail.api.v1.SignInResponse;
 import io.taffrail.api.v1.SignInServiceGrpc;
 import io.taffrail.broker.connection.CallEnd;
 import io.taffrail.broker.connection.InternalErrors;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -110,6 +111,10 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
         }
         switch (request.getCredentialCase()) {
             case TOKEN -> {
+                if (NoMetadata.isIn(node.accounts.image())) {
+                    throw new RefusedException(
+                            NoMetadata.failure()); // a user may have the token's name (U7)
+                }
                 hasKey = request.getToken().startsWith(UserKey.PREFIX);
                 name = Authenticator.nameInToken(request.getToken());
                 answerWhen(node.authenticator.byToken(peer, request.getToken()), () -> "");

@@ -15,6 +15,7 @@ import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.produce.TransactionWrites;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.WriterIds;
@@ -39,7 +40,8 @@ record StagedCalls(TransactionWrites writes, WriterAccess coordinators, ClusterV
             int coordinator, Writer writer, WriterRequest.Builder request) throws RefusedException {
         requireLevel();
         writes.requireOwn(writer.getProducerId());
-        return coordinators.ask(coordinator, request.setWriter(writer).build(), Optional.empty());
+        return coordinators.ask(
+                coordinator, request.setWriter(writer).build(), CallRights.current().principal());
     }
 
     CompletableFuture<AddToTransactionResponse> add(AddToTransactionRequest request)

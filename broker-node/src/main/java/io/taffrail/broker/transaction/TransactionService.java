@@ -232,7 +232,7 @@ public final class TransactionService {
                         request.getWriter(),
                         WriterRequest.newBuilder()
                                 .setClose(request.getKeepName() ? "ABORTED" : "CLOSED"),
-                        Optional.empty())
+                        CallRights.current().principal())
                 .thenApply(
                         closed -> {
                             closedWriters.add(request.getWriter());

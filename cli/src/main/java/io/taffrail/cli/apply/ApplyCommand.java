@@ -167,7 +167,7 @@ public final class ApplyCommand implements Callable<Integer> {
         List<Change> changes =
                 Difference.between(wanted.withMoreRules(users.rules()), topics, queues, access);
         users.warnOfFurtherRules(access, warning -> warnAt(warning.line(), warning.value()));
-        changes.addAll(users.passwords(warning -> warnAt(warning.line(), warning.value())));
+        users.addPasswords(changes, warning -> warnAt(warning.line(), warning.value()));
         warnOfTopics(wanted, topics);
         Changer changer = new Changer(RemoteAdmin.of(admin));
         Map<Change, Forecast> forecasts = validate(changes, changer, client);

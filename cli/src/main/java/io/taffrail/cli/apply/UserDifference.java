@@ -13,7 +13,6 @@ import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.User;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -74,17 +73,22 @@ record UserDifference(Wanted wanted, RemoteAdmin admin) {
                 .orElseGet(() -> await(admin.describeQueue(queue)).settings().topic());
     }
 
-    /** Returns a change for each password that differs. Only the cluster can tell which do. */
-    List<Change> passwords(Consumer<At<String>> warnings) throws CommandFailedException {
+    /**
+     * Adds a change for each password that differs. They come first, so that a former password
+     * never has the new rules. The caller's own comes last, because it ends the caller's access.
+     */
+    void addPasswords(List<Change> changes, Consumer<At<String>> warnings)
+            throws CommandFailedException {
         if (wanted.users().isEmpty()) {
-            return List.of();
+            return;
         }
+        String caller = await(admin.describeCaller()).principal();
         String clusterId = Password.clusterIdOf(admin);
         Set<String> present =
                 await(admin.listUsers()).stream()
                         .map(UserDescription::name)
                         .collect(Collectors.toSet());
-        List<Change> changes = new ArrayList<>();
+        int first = 0;
         for (At<Wanted.User> at : wanted.users()) {
             String name = at.value().name();
             boolean isNew = !present.contains(name);
@@ -96,12 +100,14 @@ record UserDifference(Wanted wanted, RemoteAdmin admin) {
                 warnings.accept(
                         new At<>(
                                 at.line(),
-                                "user %s cannot sign in until it has a passwordFile, or you run 'taffrail user create %1$s'"
+                                "user %s cannot sign in until it has a passwordFile, or you run 'taffrail user create %1$s'. Until then, its rules apply to a JSON Web Token with that name"
                                         .formatted(name)));
             }
-            change.filter(each -> isNew || await(admin.access().validate(each)))
-                    .ifPresent(each -> changes.add(new Change.SetPassword(at.line(), isNew, each)));
+            if (change.isPresent() && (isNew || await(admin.access().validate(change.get())))) {
+                changes.add(
+                        User.principalOf(name).text().equals(caller) ? changes.size() : first++,
+                        new Change.SetPassword(at.line(), isNew, change.get()));
+            }
         }
-        return changes;
     }
 }

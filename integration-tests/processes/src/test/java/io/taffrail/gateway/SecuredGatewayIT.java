@@ -22,12 +22,20 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeClusterOptions;
+import org.apache.kafka.clients.admin.DescribeConsumerGroupsOptions;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.MemberToRemove;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.errors.TopicAuthorizationException;
+import org.apache.kafka.common.errors.UnknownMemberIdException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -112,10 +120,44 @@ class SecuredGatewayIT {
             assertThat(KafkaClients.read(member, 1).get(0).value()).isEqualTo("order");
             member.commitSync();
             assertThat(admin.listTopics().names().get()).containsExactly("shop");
+            assertThat(
+                            admin.describeTopics(
+                                            List.of("shop"),
+                                            new DescribeTopicsOptions()
+                                                    .includeAuthorizedOperations(true))
+                                    .allTopicNames()
+                                    .get()
+                                    .get("shop")
+                                    .authorizedOperations())
+                    .containsExactlyInAnyOrder(
+                            AclOperation.READ,
+                            AclOperation.WRITE,
+                            AclOperation.DESCRIBE,
+                            AclOperation.DESCRIBE_CONFIGS);
+            assertThat(
+                            admin.describeConsumerGroups(
+                                            List.of("shop"),
+                                            new DescribeConsumerGroupsOptions()
+                                                    .includeAuthorizedOperations(true))
+                                    .all()
+                                    .get()
+                                    .get("shop")
+                                    .authorizedOperations())
+                    .contains(AclOperation.READ)
+                    .doesNotContain(AclOperation.DELETE);
+            assertThat(
+                            admin.describeCluster(
+                                            new DescribeClusterOptions()
+                                                    .includeAuthorizedOperations(true))
+                                    .authorizedOperations()
+                                    .get())
+                    .isEmpty();
             assertThatThrownBy(() -> producer.send(new ProducerRecord<>("salaries", "raise")).get())
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
             assertThatThrownBy(() -> admin.deleteTopics(List.of("shop")).all().get())
                     .hasCauseInstanceOf(TopicAuthorizationException.class);
+            assertThatThrownBy(() -> member.committed(Set.of(new TopicPartition("salaries", 0))))
+                    .isInstanceOf(TopicAuthorizationException.class);
             stranger.subscribe(List.of("shop"));
             assertThatThrownBy(() -> KafkaClients.read(stranger, 1))
                     .isInstanceOf(GroupAuthorizationException.class);
@@ -219,6 +261,52 @@ class SecuredGatewayIT {
                                             "but this port does: it needs security.protocol=SASL_SSL"));
         }
         assertThat(node.process().log()).doesNotContain("NotSslRecordException");
+    }
+
+    @Test
+    void onlyAnOperatorRemovesTheMemberOfAnotherUser() throws Exception {
+        node.allow(
+                "token:pod read topic:shop",
+                "token:pod read group:pods",
+                "token:peer read group:pods",
+                "token:ops alter group:pods");
+        var pod = new RemoveMembersFromConsumerGroupOptions(List.of(new MemberToRemove("pod-0")));
+        try (KafkaConsumer<String, String> member =
+                        tls.withPassword(token("pod"))
+                                .consumer("group.id", "pods", "group.instance.id", "pod-0");
+                Admin peer = tls.withPassword(token("peer")).admin();
+                Admin operator = tls.withPassword(token("ops")).admin()) {
+            member.subscribe(List.of("shop"));
+            Deadline.await(
+                    "it has joined",
+                    () ->
+                            member.poll(KafkaClients.POLL).isEmpty()
+                                    && !member.assignment().isEmpty());
+
+            assertThatThrownBy(() -> peer.removeMembersFromConsumerGroup("pods", pod).all().get())
+                    .hasCauseInstanceOf(UnknownMemberIdException.class);
+            operator.removeMembersFromConsumerGroup("pods", pod).all().get();
+        }
+    }
+
+    @Test
+    void aTokensConnectionEndsWhenAUserTakesItsName() throws Exception {
+        try (Admin admin = tls.withPassword(token("namesake")).admin()) {
+            admin.listTopics().names().get();
+
+            var unused = node.user("namesake");
+
+            Deadline.await(
+                    "the idle connection is closed",
+                    () ->
+                            gateway.log()
+                                    .lines()
+                                    .anyMatch(
+                                            line ->
+                                                    line.contains("closed the connection")
+                                                            && line.contains(
+                                                                    "is a user with a password")));
+        }
     }
 
     @Test

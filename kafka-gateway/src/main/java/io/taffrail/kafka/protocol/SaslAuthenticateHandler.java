@@ -138,7 +138,7 @@ final class SaslAuthenticateHandler {
             call.session.authenticate(
                     call.caller().withToken(token, answer.getPrincipal()),
                     Math.max(expiryMs.orElse(Long.MAX_VALUE), nowMs + lifetimeMs),
-                    key);
+                    Optional.of(token));
         }
         return new SaslAuthenticateResponseData()
                 .setErrorMessage(null)

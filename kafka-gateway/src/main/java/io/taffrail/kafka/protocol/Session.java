@@ -126,7 +126,7 @@ public final class Session implements Conversation {
     /**
      * Makes all later calls with a new identity.
      *
-     * @param key present for a user with a password
+     * @param key the key of its user, or its JSON Web Token
      */
     void authenticate(Caller identity, long endMs, Optional<String> key) {
         close();
@@ -217,7 +217,11 @@ public final class Session implements Conversation {
     }
 
     boolean maySend(ApiKeys key) {
-        return WITHOUT_IDENTITY.contains(key) || System.currentTimeMillis() < identityEndMs;
+        return WITHOUT_IDENTITY.contains(key) || hasIdentity();
+    }
+
+    boolean hasIdentity() {
+        return System.currentTimeMillis() < identityEndMs;
     }
 
     /** Ends the connection unless the client may send this request now. */

@@ -3,6 +3,7 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,9 +13,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Connections that users with passwords have opened. Asks the cluster whether their keys still
- * count, and ends those whose user has changed (U3). The brokers end their calls by themselves, but
- * an idle connection has none. Thread-safe.
+ * Connections that have signed in with a password or a token. Asks the cluster whether their keys
+ * still count, and ends those whose user has changed (U3), or has taken their token's name (U7).
+ * The brokers end their calls by themselves, but an idle connection has none. Thread-safe.
  */
 public final class SignedInUsers {
     /** Time between two calls of {@link #review}. */
@@ -49,22 +50,27 @@ public final class SignedInUsers {
     }
 
     private void ask(String key, Session session) {
+        if (!session.hasIdentity()) {
+            asking.remove(key);
+            return; // its token has expired, and it may send a new one
+        }
         var unused =
                 session.caller()
                         .checkKey(key)
                         .whenComplete(
                                 (valid, thrown) -> {
                                     asking.remove(key);
-                                    if (thrown != null
-                                            && Failures.of(thrown).error()
-                                                    == LogError.BAD_CREDENTIALS) {
-                                        sessionsOf(key)
-                                                .forEach(
-                                                        each ->
-                                                                each.end(
-                                                                        "its user was deleted, or has another password"));
+                                    if (thrown != null) {
+                                        onRefusal(key, Failures.of(thrown));
                                     }
                                 });
+    }
+
+    private void onRefusal(String key, LogFailure why) {
+        if (why.error() == LogError.BAD_CREDENTIALS
+                && !why.metadata().containsKey("token_expired_at")) {
+            sessionsOf(key).forEach(each -> each.end(why.message()));
+        }
     }
 
     private synchronized List<Session> sessionsOf(String key) {

@@ -25,6 +25,7 @@ import io.taffrail.broker.group.WriterEntry;
 import io.taffrail.broker.group.WriterTable;
 import io.taffrail.broker.group.WriterTerms;
 import io.taffrail.broker.share.ShareTranslator;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
@@ -48,6 +49,11 @@ final class WriterAnswers {
 
     CompletableFuture<WriterResponse> answer(WriterRequest request, Optional<String> principal) {
         Writer writer = request.getWriter();
+        if (coordinator.isForeignWriter(writer.getProducerId(), principal)) {
+            return CoordinatorAnswers.fail(
+                    LogFailure.of(
+                            LogError.ACCESS_DENIED, "another principal has opened this writer"));
+        }
         StagedAnswers staged = new StagedAnswers(coordinator, checks, writer);
         return switch (request.getRequestCase()) {
             case OPEN ->

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.security;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.hash.Hashing;
 import io.grpc.Channel;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.CloseWriterRequest;
@@ -16,6 +18,8 @@ import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.batch.WriterIds;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -55,6 +59,51 @@ public abstract class ProducerIdTests {
                 .setProducerId(producerId)
                 .addRecords(NewRecord.getDefaultInstance())
                 .build();
+    }
+
+    @Test
+    void aPrincipalThatFitsTheHashOfAWriterCannotEndIt() throws Exception {
+        node.allow("token:fits-* read group:fits");
+        var owner = TransactionServiceGrpc.newBlockingStub(node.channel(node.token("fits-owner")));
+        Writer writer =
+                owner.openWriter(OpenWriterRequest.newBuilder().setGroupId("fits").build())
+                        .getWriter();
+        long id = writer.getProducerId();
+        String twin =
+                IntStream.iterate(0, n -> n + 1)
+                        .mapToObj(n -> "fits-" + n)
+                        .filter(
+                                name ->
+                                        id
+                                                == WriterIds.of(
+                                                        WriterIds.coordinatorOf(id),
+                                                        Hashing.sha256()
+                                                                .newHasher()
+                                                                .putLong(WriterIds.numberOf(id))
+                                                                .putString("token:" + name, UTF_8)
+                                                                .hash()
+                                                                .asLong(),
+                                                        WriterIds.numberOf(id)))
+                        .findFirst()
+                        .orElseThrow();
+        var other = TransactionServiceGrpc.newBlockingStub(node.channel(node.token(twin)));
+
+        assertThat(
+                        Stream.of(
+                                Calls.refusal(
+                                        () ->
+                                                other.transact(
+                                                        TransactRequest.newBuilder()
+                                                                .setWriter(writer)
+                                                                .build())),
+                                Calls.refusal(
+                                        () ->
+                                                other.closeWriter(
+                                                        CloseWriterRequest.newBuilder()
+                                                                .setWriter(writer)
+                                                                .build()))))
+                .allSatisfy(
+                        why -> assertThat(why.message()).contains("another principal has opened"));
     }
 
     @Test
