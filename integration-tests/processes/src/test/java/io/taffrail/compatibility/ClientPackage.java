@@ -107,13 +107,17 @@ enum ClientPackage {
         return run(copy, code, command -> command);
     }
 
-    /** Does the same as a user with a password. */
-    String runAs(Credentials user, Path copy, String code) throws IOException {
+    /**
+     * Does the same as a user with a password. The code must name no address, or packages ignore
+     * the environment.
+     */
+    String runAs(Credentials user, String address, Path copy, String code) throws IOException {
         return run(
                 copy,
                 code,
                 command ->
-                        command.with(
+                        command.with("TAFFRAIL_BOOTSTRAP", address)
+                                .with(
                                         "TAFFRAIL_CLIENT_TLS_CA",
                                         user.tlsCa().orElseThrow().toString())
                                 .with(

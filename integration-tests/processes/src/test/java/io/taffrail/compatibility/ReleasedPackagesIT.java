@@ -98,9 +98,11 @@ class ReleasedPackagesIT {
             assertThat(
                             client.runAs(
                                     user,
+                                    secured.process().api().toString(),
                                     copy,
                                     example.replace(
-                                            "localhost:9650", secured.process().api().toString())))
+                                            "\"localhost:9650\"",
+                                            client == ClientPackage.GO ? "\"\"" : "")))
                     .isEqualTo(blocks.get(1));
         }
     }
