@@ -49,9 +49,11 @@ final class JobAnswers {
             Job job = find(jobs, step);
             Optional<Job.Action> action = toModel(step.getAction());
             Optional<String> refusal =
-                    action.flatMap(wanted -> jobs.refusalOf(job, epochOf(step), wanted));
+                    action.flatMap(
+                            wanted ->
+                                    jobs.refusalOf(job, epochOf(step), step.getKeyHash(), wanted));
             if (action.isPresent() && refusal.isEmpty() && !request.getValidateOnly()) {
-                jobs.change(job, epochOf(step), action.get());
+                jobs.change(job, epochOf(step), step.getKeyHash(), action.get());
             }
             answer.addJobs(toProto(job).setRefusal(refusal.orElse("")));
         }

@@ -33,6 +33,11 @@ final class JobSearch {
     private static final int RECORDS_IN_A_READ = 2_000;
 
     /**
+     * Time by which a letter may seem older than its record, because two brokers' clocks differ.
+     */
+    private static final long SKEW_MS = 300_000;
+
+    /**
      * Job that was asked for.
      *
      * @param step place to which an action applies, if there is one
@@ -48,7 +53,7 @@ final class JobSearch {
     }
 
     /** What is kept of a job's record or dead letter. */
-    private record Seen(JobStep step, Optional<Long> timeMs) {}
+    private record Seen(JobStep step, Optional<Long> timeMs, long appendTimeMs) {}
 
     private final RemoteQueue queue;
     private final boolean seesUncommitted;
@@ -98,7 +103,8 @@ final class JobSearch {
                                                         JobStep.newBuilder()
                                                                 .setPlace(place)
                                                                 .build()),
-                                        record.map(ConsumedRecord::getTimestampMs)));
+                                        record.map(ConsumedRecord::getTimestampMs),
+                                        record.map(ConsumedRecord::getAppendTimeMs).orElse(0L)));
     }
 
     private static List<JobStep> stepsOf(List<Seen> records) {
@@ -108,14 +114,16 @@ final class JobSearch {
     private CompletableFuture<List<Found>> find(
             List<TaskName> names, List<Seen> seen, List<JobState> states) {
         Map<TaskName, Integer> indexes = new HashMap<>();
+        long oldestMs = Long.MAX_VALUE;
         for (int i = 0; i < states.size(); i++) {
             JobPlace place = states.get(i).getPlace();
             indexes.put(queue.nameOf(place), i);
             if (has(states.get(i), TaskState.TASK_STATE_FINISHED) && !queue.isLetter(place)) {
                 letters.put(queue.nameOf(place), new ArrayList<>());
+                oldestMs = Math.min(oldestMs, seen.get(i).appendTimeMs);
             }
         }
-        return searchLetters()
+        return searchLetters(Math.max(0, oldestMs - SKEW_MS))
                 .thenCompose(
                         done ->
                                 RemoteQueue.inTurn(
@@ -234,7 +242,8 @@ final class JobSearch {
                                 copies));
     }
 
-    private CompletableFuture<?> searchLetters() {
+    /** Begins at a time before which no letter of the jobs can have been written. */
+    private CompletableFuture<?> searchLetters(long sinceMs) {
         if (letters.isEmpty()) {
             return completedFuture(null);
         }
@@ -250,12 +259,14 @@ final class JobSearch {
                                                                                 cursor.getNext()))
                                                 .toList(),
                                         cursor ->
-                                                search(
-                                                        cursor.getNext().toBuilder()
-                                                                .setOffset(
-                                                                        cursor
-                                                                                .getUnfinishedOffset())
-                                                                .build())));
+                                                queue.skipTo(
+                                                                sinceMs,
+                                                                cursor.getNext().toBuilder()
+                                                                        .setOffset(
+                                                                                cursor
+                                                                                        .getUnfinishedOffset())
+                                                                        .build())
+                                                        .thenCompose(this::search)));
     }
 
     private CompletableFuture<Void> search(JobPlace from) {
@@ -286,7 +297,8 @@ final class JobSearch {
                             copies.add(
                                     new Seen(
                                             RemoteQueue.stepAt(partition, record),
-                                            LetterHeaders.originTimeMs(letter)));
+                                            LetterHeaders.originTimeMs(letter),
+                                            record.getAppendTimeMs()));
                             if (copies.size() > MAX_COPIES) {
                                 copies.remove(0);
                             }

@@ -39,7 +39,16 @@ record QueueDescriptions(
                         .setProblem(
                                 problem(settings)
                                         .or(figures::obstacle)
-                                        .or(() -> earlyDeletion(figures))
+                                        .or(
+                                                () ->
+                                                        earlyDeletion(
+                                                                settings.topic(),
+                                                                figures.longestDelayMs()))
+                                        .or(
+                                                () ->
+                                                        earlyDeletion(
+                                                                settings.deadTopic(),
+                                                                figures.longestLetterDelayMs()))
                                         .or(() -> missingDeadTopic(settings.deadTopic()))
                                         .orElse(""));
         List<QueueFigures.Partition> partitions =
@@ -144,14 +153,13 @@ record QueueDescriptions(
                 .or(() -> hazard(settings.deadTopic(), 0));
     }
 
-    private Optional<String> earlyDeletion(QueueFigures figures) {
-        String name = figures.entry().settings().topic();
+    private Optional<String> earlyDeletion(String name, long longestDelayMs) {
         String why =
                 "topic %s deletes records after %d ms, before some delayed tasks are due: raise its retention.ms well above %d";
         return image.topic(name)
                 .map(topic -> QueueTopics.retentionMs(topic, defaults).orElse(Long.MAX_VALUE))
-                .filter(ms -> ms < figures.longestDelayMs())
-                .map(ms -> why.formatted(name, ms, figures.longestDelayMs()));
+                .filter(ms -> ms < longestDelayMs)
+                .map(ms -> why.formatted(name, ms, longestDelayMs));
     }
 
     private Optional<String> missingDeadTopic(String name) {

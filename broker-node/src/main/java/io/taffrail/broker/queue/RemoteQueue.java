@@ -22,7 +22,6 @@ import io.taffrail.api.v1.TaskState;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
@@ -99,6 +98,7 @@ record RemoteQueue(
         return JobStep.newBuilder()
                 .setPlace(partition.toBuilder().setOffset(record.getOffset()))
                 .setLeaderEpoch(record.getLeaderEpoch())
+                .setKeyHash(record.hasKey() ? TaskReader.hash(record.getKey()) : 0)
                 .build();
     }
 
@@ -113,17 +113,10 @@ record RemoteQueue(
     private CompletableFuture<ReadResponse> read(
             JobPlace from, int maxRecords, Isolation isolation) {
         if (isCancelled.getAsBoolean()) {
-            return CompletableFuture.failedFuture(
-                    new RefusedException(
-                            LogFailure.of(LogError.RECONNECT, "the call was cancelled")));
+            return Failures.future(LogFailure.of(LogError.RECONNECT, "the call was cancelled"));
         }
         ReadRequest.Builder request =
-                ReadRequest.newBuilder()
-                        .setTopic(nameOf(from).getTopic())
-                        .setTopicId(from.getTopicId())
-                        .setPartition(from.getPartition())
-                        .setMaxRecords(maxRecords)
-                        .setIsolation(isolation);
+                requestFor(from).setMaxRecords(maxRecords).setIsolation(isolation);
         request.getStartBuilder().getPositionBuilder().setOffset(from.getOffset());
         return environment
                 .fetch()
@@ -146,6 +139,34 @@ record RemoteQueue(
                                                                             "0"))));
                             return completedFuture(none.build());
                         });
+    }
+
+    /**
+     * Returns the place of a partition's first record from a time on, but not below {@code from}.
+     */
+    CompletableFuture<JobPlace> skipTo(long timeMs, JobPlace from) {
+        ReadRequest.Builder request = requestFor(from).setMaxRecords(1);
+        request.getStartBuilder().setTimestampMs(timeMs);
+        return environment
+                .fetch()
+                .read(request.build())
+                .thenApply(
+                        read ->
+                                read.getRecordsCount() > 0
+                                        ? read.getRecords(0).getOffset()
+                                        : read.getNext().getOffset())
+                .thenApply(
+                        offset ->
+                                from.toBuilder()
+                                        .setOffset(Math.max(from.getOffset(), offset))
+                                        .build());
+    }
+
+    private ReadRequest.Builder requestFor(JobPlace from) {
+        return ReadRequest.newBuilder()
+                .setTopic(nameOf(from).getTopic())
+                .setTopicId(from.getTopicId())
+                .setPartition(from.getPartition());
     }
 
     /** Reads one record, if asked also one that an open transaction holds back. */
@@ -177,9 +198,15 @@ record RemoteQueue(
                 .ifPresent(
                         content -> {
                             long nowMs = environment.clock().wallMs();
+                            long delayMs = job.hasLetter() ? 0 : settings.getDelayMs();
                             long dueMs =
-                                    DeliveryTime.ofRecord(content, OptionalLong.empty(), nowMs)
-                                            .dueMs();
+                                    Math.max(
+                                            DeliveryTime.ofRecord(
+                                                            content, OptionalLong.empty(), nowMs)
+                                                    .dueMs(),
+                                            delayMs == 0
+                                                    ? 0
+                                                    : content.record().getAppendTimeMs() + delayMs);
                             if (job.getState() == TaskState.TASK_STATE_UNREAD && dueMs > nowMs) {
                                 job.setDueTimeMs(dueMs);
                             }

@@ -210,7 +210,7 @@ final class TaskReader {
         }
     }
 
-    private static long hash(ByteString key) {
+    static long hash(ByteString key) {
         long hash = Hashing.murmur3_128().hashBytes(key.asReadOnlyByteBuffer()).asLong();
         return hash == 0 ? 1 : hash;
     }

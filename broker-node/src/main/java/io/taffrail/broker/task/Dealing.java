@@ -141,9 +141,10 @@ final class Dealing {
     private void endWithholding(long nowMs) {
         long waitMs = Math.max(FROZEN_MS, table.settings().timeoutMs().orElse(Long.MAX_VALUE));
         for (Task task : table.withheld()) {
-            if (!workers.isCrowdedBy(task)) {
+            boolean isOverdue = nowMs - task.heldSinceMs >= waitMs && !table.controls().paused();
+            if (!workers.isCrowdedBy(task) || (isOverdue && workers.giveUpCancelled(task))) {
                 table.admit(task);
-            } else if (nowMs - task.heldSinceMs >= waitMs && !table.controls().paused()) {
+            } else if (isOverdue) {
                 table.refuse(
                         task,
                         grants.next(),

@@ -124,8 +124,12 @@ public final class Jobs {
         };
     }
 
-    /** Returns why an action does not suit a job that was just found. */
-    public Optional<String> refusalOf(Job job, OptionalInt epoch, Job.Action action) {
+    /**
+     * Returns why an action does not suit a job that was just found.
+     *
+     * @param keyHash hash of its record's key, or 0
+     */
+    public Optional<String> refusalOf(Job job, OptionalInt epoch, long keyHash, Job.Action action) {
         Lane lane = table.lanes().get(job.partition());
         boolean needsSkip = job.state() == State.UNREAD || job.state() == State.DEAD;
         boolean needsPlace =
@@ -138,6 +142,10 @@ public final class Jobs {
         if (isReplaced(lane, job.offset(), epoch)) {
             return Optional.of(
                     "its partition has lost records, which the queue notices when a worker connects: pause the queue, start one, and try again");
+        }
+        if (action == Job.Action.REDRIVE && lane.lastOfKey.containsKey(keyHash)) {
+            return Optional.of(
+                    "the queue is ordered, and a redriven job with its key is unfinished: try again after that one");
         }
         if (needsSkip && epoch.isEmpty()) {
             return Optional.of("the queue has moved meanwhile: try again");
@@ -177,7 +185,7 @@ public final class Jobs {
     }
 
     /** Takes an action that {@link #refusalOf} has just allowed. */
-    public void change(Job job, OptionalInt epoch, Job.Action action) {
+    public void change(Job job, OptionalInt epoch, long keyHash, Job.Action action) {
         Lane lane = table.lanes().get(job.partition());
         boolean runs = action == Job.Action.RETRY || action == Job.Action.REDRIVE;
         Task task = lane.open.get(job.offset());
@@ -192,7 +200,7 @@ public final class Jobs {
         } else if (job.offset() < lane.offset()) {
             int leaderEpoch = lane.schedule.find(job.offset()).orElseThrow().leaderEpoch();
             lane.schedule.remove(job.offset(), job.offset() + 1);
-            openIf(runs, lane, job.offset(), leaderEpoch);
+            openIf(runs, lane, job.offset(), leaderEpoch, 0);
         } else {
             if (job.offset() == lane.offset()) {
                 inherited.beforeReset(lane);
@@ -200,15 +208,20 @@ public final class Jobs {
             }
             lane.skips.add(job.offset(), epoch.orElseThrow());
             lane.forgetCensus();
-            openIf(runs, lane, job.offset(), epoch.orElseThrow());
+            openIf(
+                    runs,
+                    lane,
+                    job.offset(),
+                    epoch.orElseThrow(),
+                    table.settings().ordered() ? keyHash : 0);
             feeding.passOn();
         }
         table.markChanged(lane);
     }
 
-    private void openIf(boolean runs, Lane lane, long offset, int epoch) {
+    private void openIf(boolean runs, Lane lane, long offset, int epoch, long keyHash) {
         if (runs) {
-            table.openAside(lane, StoredTask.untried(offset, epoch, table.wallMs()));
+            table.openAside(lane, StoredTask.untried(offset, epoch, keyHash, table.wallMs()));
         }
     }
 }

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param waiting jobs that wait for a worker, or for their key
  * @param delayed jobs that wait for their time
  * @param longestDelayMs least retention with which the delayed tasks of its topic reach their time
+ * @param longestLetterDelayMs the same for the redriven ones, whose records are in the dead topic
  * @param obstacle reason why records are not taken, or dead letters not stored
  */
 public record QueueFigures(
@@ -25,6 +26,7 @@ public record QueueFigures(
         int held,
         int dying,
         long longestDelayMs,
+        long longestLetterDelayMs,
         Optional<String> obstacle) {
     /**
      * Progress in one partition.

@@ -148,7 +148,7 @@ final class Schedule {
         Mark mark = slot.range.get(0);
         shrink(slot, slot.range.withoutFirst());
         lastDue = Optional.of(mark);
-        return StoredTask.untried(mark.offset(), slot.range.leaderEpoch(), mark.dueMs());
+        return StoredTask.untried(mark.offset(), slot.range.leaderEpoch(), 0, mark.dueMs());
     }
 
     /** Returns the task that a job would become. */
@@ -186,7 +186,10 @@ final class Schedule {
     private static Stream<StoredTask> tasks(Range range, Predicate<Mark> which) {
         return range.marks()
                 .filter(which)
-                .map(mark -> StoredTask.untried(mark.offset(), range.leaderEpoch(), mark.dueMs()));
+                .map(
+                        mark ->
+                                StoredTask.untried(
+                                        mark.offset(), range.leaderEpoch(), 0, mark.dueMs()));
     }
 
     private Collection<Slot> slotsFrom(long offset) {

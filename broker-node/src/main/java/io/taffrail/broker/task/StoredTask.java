@@ -35,11 +35,11 @@ public record StoredTask(
     }
 
     /** Returns a task without a key that has had no attempt. */
-    static StoredTask untried(long offset, int leaderEpoch, long dueMs) {
+    static StoredTask untried(long offset, int leaderEpoch, long keyHash, long dueMs) {
         return new StoredTask(
                 offset,
                 leaderEpoch,
-                0,
+                keyHash,
                 State.WAITING,
                 0,
                 0,

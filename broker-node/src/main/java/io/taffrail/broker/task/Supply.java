@@ -71,7 +71,8 @@ final class Supply {
      * starve no others.
      */
     Task nextUnloaded() {
-        Task later = lane.unloaded.higher(new Task(lane, StoredTask.untried(lastTaskOffset, 0, 0)));
+        Task later =
+                lane.unloaded.higher(new Task(lane, StoredTask.untried(lastTaskOffset, 0, 0, 0)));
         Task next = later == null ? lane.unloaded.first() : later;
         lastTaskOffset = next.offset;
         return next;

@@ -63,7 +63,7 @@ final class Task {
      */
     long scheduledMs;
 
-    /** Time of its append. A new coordinator does not know it. */
+    /** Time of its append, once its record has been read. */
     long appendTimeMs = Long.MAX_VALUE;
 
     Task(Lane lane, StoredTask stored) {

@@ -408,6 +408,7 @@ public final class TaskQueue {
         int dying = 0;
         int delayed = 0;
         long longestDelayMs = 0;
+        long longestLetterDelayMs = 0;
         Map<PartitionId, QueueFigures.Due> due = new TreeMap<>();
         for (Lane lane : lanes) {
             due.put(lane.partition, lane.due(settings()));
@@ -421,9 +422,11 @@ public final class TaskQueue {
                     dying++;
                 } else if (task.dueMs > table.wallMs()) {
                     delayed++;
-                    if (!lane.isOfDeadTopic()) {
-                        long sinceMs = Math.min(task.appendTimeMs, table.wallMs());
-                        longestDelayMs = Math.max(longestDelayMs, task.dueMs - sinceMs);
+                    long delayMs = task.dueMs - Math.min(task.appendTimeMs, table.wallMs());
+                    if (lane.isOfDeadTopic()) {
+                        longestLetterDelayMs = Math.max(longestLetterDelayMs, delayMs);
+                    } else {
+                        longestDelayMs = Math.max(longestDelayMs, delayMs);
                     }
                 }
             }
@@ -448,6 +451,7 @@ public final class TaskQueue {
                 held,
                 dying,
                 longestDelayMs,
+                longestLetterDelayMs,
                 obstacle());
     }
 

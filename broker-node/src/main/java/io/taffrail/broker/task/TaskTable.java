@@ -574,6 +574,9 @@ final class TaskTable {
 
     /** Gives a task its record, or with null takes it away. */
     void load(Task task, TaskRecord record) {
+        if (record != null) {
+            task.appendTimeMs = record.appendTimeMs();
+        }
         keep(task, record);
         list(task);
     }

@@ -95,6 +95,11 @@ final class Workers {
                 || (!cancelled.isEmpty() && cancelled.containsValue(keyOf(task)));
     }
 
+    /** Lets a task wait for no cancelled job any more. Returns whether it did. */
+    boolean giveUpCancelled(Task task) {
+        return cancelled.values().removeIf(keyOf(task)::equals);
+    }
+
     private static Key keyOf(Task task) {
         return new Key(task.lane.partition, task.keyHash);
     }

@@ -61,11 +61,11 @@ final class HistoryOperator {
         Jobs jobs = queue.jobs(now);
         Job job = jobs.find(partition.id, record.offset(), epoch).orElseThrow();
         if (record.offset() < partition.startOffset()
-                || jobs.refusalOf(job, epoch, action).isPresent()
+                || jobs.refusalOf(job, epoch, 0, action).isPresent()
                 || (job.state() == Job.State.HELD && !cancelsHeld)) {
             return false;
         }
-        jobs.change(job, epoch, action);
+        jobs.change(job, epoch, 0, action);
         answer(ledger.onAction(partition.id, record, action));
         return true;
     }

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Scheduled jobs, and an operator's changes of single ones (Q18 to Q24). */
 class JobsTest {
     private static final long HOUR_MS = 3_600_000;
+    private static final long KEY = 7;
     private static final Outcome DONE = new Outcome.Done();
 
     private QueueDriver driver = begin(false, 64 << 20);
@@ -53,9 +54,9 @@ class JobsTest {
     private Optional<String> take(Action action, FakePartition partition, long offset) {
         Jobs jobs = driver.queue().jobs(driver.now());
         Job job = job(partition, offset);
-        Optional<String> refusal = jobs.refusalOf(job, OptionalInt.of(0), action);
+        Optional<String> refusal = jobs.refusalOf(job, OptionalInt.of(0), KEY, action);
         if (refusal.isEmpty()) {
-            jobs.change(job, OptionalInt.of(0), action);
+            jobs.change(job, OptionalInt.of(0), KEY, action);
         }
         driver.run();
         return refusal;
@@ -127,6 +128,37 @@ class JobsTest {
 
         assertThat(job(driver.topic, 1).state()).isEqualTo(State.HELD);
         assertThat(job(driver.topic, 1).attempts()).isEqualTo(1);
+    }
+
+    @Test
+    void aCancelledJobThatHangsCostsTheNextOneNoAttempt() {
+        driver = new QueueDriver(QueueDriver.settings(true, 1, 0, 40), 64 << 20);
+        driver.allowSchedules();
+        driver.join(2);
+        driver.append(KEY, KEY);
+        take(Action.CANCEL, driver.topic, 0);
+
+        driver.pass(Math.max(30_000, QueueDriver.TIMEOUT_MS) + 1_000);
+
+        assertThat(job(driver.topic, 1).state()).isEqualTo(State.HELD);
+    }
+
+    @Test
+    void anOrderedQueueRedrivesOneJobOfAKeyAtATime() {
+        driver = begin(true, 64 << 20);
+        Client worker = driver.join(2);
+        driver.append(KEY, KEY);
+        worker.settle(new Outcome.Reject("no"));
+        worker.settle(new Outcome.Reject("no"));
+
+        assertThat(take(Action.REDRIVE, driver.deadTopic, 0)).isEmpty();
+        driver.failOver();
+        assertThat(take(Action.REDRIVE, driver.deadTopic, 1).orElseThrow()).contains("ordered");
+        worker.settle(DONE);
+        assertThat(take(Action.REDRIVE, driver.deadTopic, 1)).isEmpty();
+
+        worker.settle(new Outcome.Retry("busy", OptionalLong.of(HOUR_MS)));
+        assertThat(driver.queue().figures().longestLetterDelayMs()).isGreaterThanOrEqualTo(HOUR_MS);
     }
 
     @Test
@@ -258,7 +290,7 @@ class JobsTest {
         Jobs jobs = driver.queue().jobs(driver.now());
         Job job = jobs.find(driver.topic.id, 0, OptionalInt.of(1)).orElseThrow();
 
-        assertThat(jobs.refusalOf(job, OptionalInt.of(1), Action.CANCEL).orElseThrow())
+        assertThat(jobs.refusalOf(job, OptionalInt.of(1), KEY, Action.CANCEL).orElseThrow())
                 .contains("has lost records");
     }
 

@@ -12,6 +12,7 @@ import java.util.regex.Pattern;
  */
 public record TaskName(PartitionRef partition, long offset) {
     private static final Pattern TEXT = Pattern.compile("([^/]+)/([0-9]{1,9})/([0-9]{1,18})");
+    private static final Pattern LOGGED = Pattern.compile("([^/]+)-([0-9]{1,9})@([0-9]{1,18})");
 
     /** Returns the name of the job that was sent with this result. */
     public static TaskName of(RecordMetadata sent) {
@@ -25,12 +26,13 @@ public record TaskName(PartitionRef partition, long offset) {
     }
 
     /**
-     * Reads what {@link #toString} has written.
+     * Reads what {@link #toString} has written, or the form in the workers' logs: {@code
+     * emails-0@42}.
      *
      * @throws IllegalArgumentException if the text has another form
      */
     public static TaskName parse(String text) {
-        Matcher parts = TEXT.matcher(text);
+        Matcher parts = (text.contains("@") ? LOGGED : TEXT).matcher(text);
         if (!parts.matches()) {
             throw new IllegalArgumentException(
                     "expected a job such as emails/0/42, which is TOPIC/PARTITION/OFFSET");

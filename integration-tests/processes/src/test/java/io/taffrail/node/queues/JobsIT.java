@@ -33,6 +33,7 @@ import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -292,6 +293,43 @@ class JobsIT {
                 .extracting(TaskDescription::state)
                 .startsWith(TaskState.DEAD, TaskState.FINISHED, TaskState.UNREAD);
         assertThat(await(admin.findTasks(name, new byte[0]))).isEmpty();
+        assertThat(queue("tasks", name + "-0@0").out()).contains(" dead ");
+
+        new Taffrail(folder, process.api())
+                .runHere("topic", "trim", name, "--partition", "0", "--before", "1")
+                .requireDone();
+
+        assertThat(await(admin.findTasks(name, "ada".getBytes(UTF_8))))
+                .hasSameSizeAs(jobs)
+                .last()
+                .extracting(TaskDescription::state)
+                .isEqualTo(TaskState.DEAD);
+    }
+
+    @Test
+    void oldDeadLettersDoNotHideThatOfANewJob() throws Exception {
+        long yesterdayMs = System.currentTimeMillis() - Duration.ofDays(1).toMillis();
+        for (int i = 0; i < 80; i++) { // more than a search reads
+            send(
+                    ProducerRecord.of(name + ".dead", new byte[900_000])
+                            .withPartition(0)
+                            .withTimestampMs(yesterdayMs));
+        }
+        TaskName job = send(record("new"));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+        }
+    }
+
+    @Test
+    void aJobShowsTheDelayOfItsQueue() throws Exception {
+        queue("alter", "--delay", "1h").requireDone();
+        assertThat(
+                        describe(send(record("later").withDeliverAfter(Duration.ofSeconds(10))))
+                                .due()
+                                .orElseThrow())
+                .isAfter(Instant.now().plusSeconds(3_000));
     }
 
     @Test
@@ -306,6 +344,16 @@ class JobsIT {
                                         "produce", name, "--message", "x", "--deliver-after", "30d")
                                 .err())
                 .contains("raise its retention.ms");
+        Deadline.await(
+                "the list counts the job",
+                () ->
+                        await(admin.listQueues()).stream()
+                                .anyMatch(
+                                        each ->
+                                                each.queue().equals(name)
+                                                        && each.unread().orElse(0) > 0));
+        assertThat(taffrail.runHere("topic", "alter", name, "--config", "retention.ms=30m").err())
+                .contains("will never run", "jobs that wait: " + name);
     }
 
     @Test
