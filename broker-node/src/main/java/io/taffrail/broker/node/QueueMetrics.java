@@ -161,10 +161,8 @@ final class QueueMetrics implements MultiCollector {
     private static Stream<GaugeDataPointSnapshot> retentionUsed(Report report) {
         return points(
                 List.of(report.queue()),
-                queue -> queue.hasOldestAgeMs() && report.retentionMs().isPresent(),
-                queue ->
-                        (double) queue.getOldestAgeMs()
-                                / Math.max(1, report.retentionMs().getAsLong()));
+                queue -> report.retentionUsed().isPresent(),
+                queue -> report.retentionUsed().getAsDouble());
     }
 
     private static Stream<GaugeDataPointSnapshot> points(

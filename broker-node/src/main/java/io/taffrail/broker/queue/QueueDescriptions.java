@@ -12,9 +12,9 @@ import io.taffrail.model.config.TopicDefaults;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.DoubleStream;
 
 /** Descriptions of queues, from their figures and from the answers of their partitions' leaders. */
 record QueueDescriptions(
@@ -83,12 +83,23 @@ record QueueDescriptions(
                 .build();
     }
 
-    QueueReports.Report report(QueueDescription queue) {
+    QueueReports.Report report(QueueDescription queue, QueueFigures figures) {
         return new QueueReports.Report(
                 queue,
-                image.topic(queue.getSettings().getTopic())
-                        .map(topic -> QueueTopics.retentionMs(topic, defaults))
-                        .orElse(OptionalLong.empty()));
+                figures.partitions().stream()
+                        .filter(any -> queue.hasOldestAgeMs())
+                        .flatMapToDouble(this::retentionUsed)
+                        .max());
+    }
+
+    /**
+     * Takes the retention of the partition's own topic, which for a redriven job is the dead topic.
+     */
+    private DoubleStream retentionUsed(QueueFigures.Partition partition) {
+        long ageMs = answers.ageMs(partition, partition.unfinishedOffset(), nowMs).orElse(0L);
+        return image.topic(partition.id().topicId()).stream()
+                .flatMapToLong(topic -> QueueTopics.retentionMs(topic, defaults).stream())
+                .mapToDouble(retentionMs -> (double) ageMs / Math.max(1, retentionMs));
     }
 
     /** Combines a figure of all partitions. Returns empty if it is unknown for one. */

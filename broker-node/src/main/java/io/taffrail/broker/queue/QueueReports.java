@@ -7,7 +7,7 @@ import io.taffrail.api.v1.QueueDescription;
 import io.taffrail.broker.task.Delivery;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.OptionalDouble;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,9 +23,10 @@ public final class QueueReports {
     /**
      * State of one queue.
      *
-     * @param retentionMs time for which the queue's topic keeps a record, if that is limited
+     * @param retentionUsed largest part of its topic's retention that an unfinished record has
+     *     used, if that is known
      */
-    public record Report(QueueDescription queue, OptionalLong retentionMs) {}
+    public record Report(QueueDescription queue, OptionalDouble retentionUsed) {}
 
     private final Map<QueueSurvey, List<Report>> reports = new ConcurrentHashMap<>();
     private final long limitBytes;

@@ -136,8 +136,12 @@ final class QueueSurvey {
                 .reports()
                 .publish(
                         this,
-                        described.values().stream()
-                                .map(each -> descriptions.report(each.getQueue()))
+                        described.entrySet().stream()
+                                .map(
+                                        each ->
+                                                descriptions.report(
+                                                        each.getValue().getQueue(),
+                                                        figures.get(each.getKey())))
                                 .toList(),
                         environment.memory().usedBytes());
         ofRunning.forEach(answer -> answer.complete(described));

@@ -333,6 +333,26 @@ class JobsIT {
     }
 
     @Test
+    void aRedrivenJobUsesTheRetentionOfTheDeadTopic() throws Exception {
+        await(admin.alterTopicConfig(name + ".dead", Map.of("retention.ms", "60000"), Set.of()));
+        send(letter("0"));
+        await(admin.redriveQueue(name));
+        String series = "taffrail_queue_retention_used_ratio{queue=\"" + name + "\"} ";
+
+        Deadline.await(
+                "the ratio is that of a minute, and not of a week",
+                () ->
+                        process.get("/metrics")
+                                .body()
+                                .lines()
+                                .filter(line -> line.startsWith(series))
+                                .anyMatch(
+                                        line ->
+                                                Double.parseDouble(line.substring(series.length()))
+                                                        > 0.01));
+    }
+
+    @Test
     void theCommandLineSchedulesAJobAndFindsIt() throws Exception {
         Taffrail taffrail = new Taffrail(folder, process.api());
         taffrail.runHere("produce", name, "-k", "ada", "--message", "x", "--deliver-after", "1h")
