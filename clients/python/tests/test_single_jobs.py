@@ -38,7 +38,7 @@ class SingleJobsTest(ConsumerCase):
         self.assertEqual("finished", client.describe_task(queue, job).state)
 
     def test_a_job_of_a_transaction_is_found_by_its_key(self):
-        with self.judge.transactional_producer(self.topic + "-tx") as p, p.transaction() as tx:
+        with self.judge.transactional_producer(self.topic + "-tx").transaction() as tx:
             tx.send(self.topic, "later", key="order-17", deliver_after="1h")
         while not (found := self.judge.find_tasks(self.queue, "order-17")):
             pass  # until the commit has reached the partition
