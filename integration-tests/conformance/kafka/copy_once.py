@@ -13,7 +13,8 @@ from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
 
 COMMON = {"bootstrap.servers": sys.argv[1], "socket.timeout.ms": int(sys.argv[2])}
 
-producer = Producer({**COMMON, "transactional.id": "copy"})
+# librdkafka can wait for a coordinator that has left the cluster until any connection changes.
+producer = Producer({**COMMON, "transactional.id": "copy", "connections.max.idle.ms": 10_000})
 consumer = Consumer(
     {
         **COMMON,
@@ -38,7 +39,6 @@ def patiently(step: Callable[[], object]) -> None:
 
 def send_offsets() -> None:
     positions = consumer.position(consumer.assignment())
-    # Without a timeout, librdkafka can wait forever for a coordinator that has left the cluster.
     producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 15)
 
 
