@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Future;
@@ -286,6 +287,38 @@ class SecuredGatewayIT {
             assertThatThrownBy(() -> peer.removeMembersFromConsumerGroup("pods", pod).all().get())
                     .hasCauseInstanceOf(UnknownMemberIdException.class);
             operator.removeMembersFromConsumerGroup("pods", pod).all().get();
+        }
+    }
+
+    @Test
+    void clientsWithAndWithoutTlsShareThePortWhileAClusterIsBeingSecured(@TempDir Path other)
+            throws Exception {
+        HostPort address = FreePorts.next();
+        try (SecuredNode both =
+                SecuredNode.start(
+                        other,
+                        NodeProcess.SHORT_LIVED,
+                        "kafka.listen=" + address,
+                        "security.mode=prefer")) {
+            both.createTopics("shop");
+            both.allow("token:shop write topic:shop");
+            KafkaClients plain = new KafkaClients(Map.of("bootstrap.servers", address.toString()));
+            KafkaClients secured =
+                    plain.withTls(both.administrator().tlsCa().orElseThrow())
+                            .withPassword(text(both.token("shop")));
+            try (var before = plain.producer();
+                    var after = secured.producer()) {
+                assertThat(
+                                before.send(new ProducerRecord<>("shop", 0, null, "plain"))
+                                        .get()
+                                        .offset())
+                        .isZero();
+                assertThat(
+                                after.send(new ProducerRecord<>("shop", 0, null, "secured"))
+                                        .get()
+                                        .offset())
+                        .isOne();
+            }
         }
     }
 
