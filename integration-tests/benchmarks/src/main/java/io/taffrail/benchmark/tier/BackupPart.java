@@ -27,7 +27,9 @@ final class BackupPart {
             try (PacedWriter writer =
                     new PacedWriter(cluster.client().newProducer(), "steady", PARTITIONS)) {
                 for (int i = 0; i < 3; i++) {
-                    windowWithPoint(cluster, writer, site.scale().warmUp().dividedBy(3));
+                    CompletableFuture<?> point = cluster.takePoint(); // slow on cold nodes
+                    writer.sendSteadily(RECORDS_PER_SECOND, site.scale().warmUp().dividedBy(3));
+                    TaffrailClient.await(point);
                 }
                 for (int round = 0; round < site.scale().rounds(); round++) {
                     TaffrailClient.await(cluster.takePoint());
