@@ -14,6 +14,7 @@ import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.group.Principals;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.StageEvent;
 import io.taffrail.broker.group.StartQuery;
@@ -127,13 +128,12 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
      * hash fits two (G17).
      */
     public boolean isForeignWriter(long writerId, Optional<String> principal) {
-        return principal.isPresent()
-                && state.table()
+        return Principals.differ(
+                principal,
+                state.table()
                         .writers()
                         .find(writerId)
-                        .flatMap(writer -> writer.terms().principal())
-                        .filter(own -> !own.equals(principal.get()))
-                        .isPresent();
+                        .flatMap(writer -> writer.terms().principal()));
     }
 
     /**

@@ -6,14 +6,14 @@ import java.util.Collection;
 import java.util.Optional;
 
 /** Decisions that bind member ids and grants to the principal that received them (G17). */
-final class Principals {
+public final class Principals {
     private Principals() {}
 
     /**
      * Returns whether both are known and differ. A broker without security, or of an older version,
      * names no principal.
      */
-    static boolean differ(Optional<String> one, Optional<String> other) {
+    public static boolean differ(Optional<String> one, Optional<String> other) {
         return one.isPresent() && other.isPresent() && !one.equals(other);
     }
 

@@ -14,7 +14,6 @@ import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.StagePositionsRequest;
 import io.taffrail.api.v1.StagePositionsResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
-import io.taffrail.api.v1.Writer;
 import io.taffrail.kafka.cluster.Access;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
@@ -33,15 +32,12 @@ import io.taffrail.model.access.Permission;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /**
  * Coordinator of the groups whose members join at this gateway: runs the members' requests on the
@@ -49,63 +45,6 @@ import java.util.stream.Collectors;
  * completes the futures.
  */
 public final class Coordinator {
-    /**
-     * Positions to store.
-     *
-     * @param generation below 0 from a program that is no member
-     * @param writer present if they take effect with its transaction
-     */
-    public record Commit(
-            String groupId,
-            Identity sender,
-            int generation,
-            List<GroupPosition> positions,
-            Optional<Writer> writer) {
-        /**
-         * Returns whether the group allows it. As in Kafka, a producer need not name a member, may
-         * be another user than that member, and need not wait for a rebalance.
-         */
-        Verdict verdictIn(Membership members, long nowMs) {
-            Map<String, Set<Integer>> partitions =
-                    positions.stream()
-                            .collect(
-                                    Collectors.groupingBy(
-                                            GroupPosition::getTopic,
-                                            Collectors.mapping(
-                                                    GroupPosition::getPartition,
-                                                    Collectors.toSet())));
-            if (writer.isEmpty()) {
-                return members.mayCommit(nowMs, sender, generation, partitions);
-            }
-            if (generation < 0 && sender.memberId().isEmpty()) {
-                return Verdict.NONE;
-            }
-            Identity member =
-                    new Identity(
-                            sender.memberId(),
-                            sender.instanceId(),
-                            members.principalOf(sender).orElse(sender.principal()));
-            Verdict verdict = members.mayCommit(nowMs, member, generation, partitions);
-            return verdict == Verdict.REBALANCE_IN_PROGRESS ? Verdict.NONE : verdict;
-        }
-
-        /**
-         * Names the topics that the member has read, so that a new one with such a name gets no
-         * position (N3).
-         */
-        List<GroupPosition> positionsIn(Map<String, UUID> topicIds) {
-            return positions.stream()
-                    .map(
-                            each ->
-                                    each.toBuilder()
-                                            .setTopicId(
-                                                    Objects.toString(
-                                                            topicIds.get(each.getTopic()), ""))
-                                            .build())
-                    .toList();
-        }
-    }
-
     /** Result of a commit: the broker's answer, unless the group has refused it. */
     public record Committed(Verdict verdict, List<com.google.rpc.Status> results) {}
 
@@ -445,9 +384,9 @@ public final class Coordinator {
     }
 
     public CompletableFuture<Committed> commit(Caller caller, Commit commit) {
-        String groupId = commit.groupId;
+        String groupId = commit.groupId();
         Supplier<CompletableFuture<Committed>> step = () -> store(caller, commit);
-        if (commit.generation < 0) {
+        if (commit.generation() < 0) {
             return run(step);
         }
         Function<Verdict, Committed> refusal = verdict -> new Committed(verdict, List.of());
@@ -458,10 +397,10 @@ public final class Coordinator {
     }
 
     private CompletableFuture<Committed> store(Caller caller, Commit commit) {
-        String groupId = commit.groupId;
-        HostedGroup hosted = groupOf(groupId, caller, commit.sender);
+        String groupId = commit.groupId();
+        HostedGroup hosted = groupOf(groupId, caller, commit.sender());
         List<GroupPosition> positions =
-                commit.positionsIn(hosted.consumers.topicIdsOf(commit.sender.memberId()));
+                commit.positionsIn(hosted.consumers.topicIdsOf(commit.sender().memberId()));
         Verdict verdict = commit.verdictIn(hosted.members(), nowMs());
         if (verdict != Verdict.NONE || positions.isEmpty()) {
             return completedFuture(new Committed(verdict, List.of()));
@@ -475,14 +414,14 @@ public final class Coordinator {
                         .addAllPositions(positions)
                         .build();
         CompletableFuture<CommitResponse> answered =
-                commit.writer.isEmpty()
+                commit.writer().isEmpty()
                         ? caller.on(thread)
                                 .callPatiently(GroupServiceGrpc.getCommitMethod(), request)
                         : caller.on(thread)
                                 .callPatiently(
                                         TransactionServiceGrpc.getStagePositionsMethod(),
                                         StagePositionsRequest.newBuilder()
-                                                .setWriter(commit.writer.get())
+                                                .setWriter(commit.writer().get())
                                                 .setCommit(request)
                                                 .build())
                                 .thenApply(StagePositionsResponse::getCommit);

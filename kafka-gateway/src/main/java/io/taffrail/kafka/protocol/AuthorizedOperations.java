@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.collect.Maps;
 import io.taffrail.kafka.cluster.Access;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -13,18 +15,7 @@ import org.apache.kafka.common.acl.AclOperation;
 
 /** Operations that a caller's rules allow, as the bits by which Kafka lists them (KIP-430). */
 record AuthorizedOperations(Predicate<Permission> allows) {
-    private static final Map<AclOperation, Operation> OF_GROUPS =
-            Map.of(
-                    AclOperation.READ,
-                    Operation.READ,
-                    AclOperation.DELETE,
-                    Operation.DELETE,
-                    AclOperation.DESCRIBE,
-                    Operation.DESCRIBE,
-                    AclOperation.DESCRIBE_CONFIGS,
-                    Operation.DESCRIBE,
-                    AclOperation.ALTER_CONFIGS,
-                    Operation.ALTER);
+
     private static final Map<AclOperation, Operation> OF_TOPICS =
             Map.of(
                     AclOperation.READ,
@@ -43,6 +34,12 @@ record AuthorizedOperations(Predicate<Permission> allows) {
                     Operation.DESCRIBE,
                     AclOperation.ALTER_CONFIGS,
                     Operation.ALTER);
+    private static final Map<AclOperation, Operation> OF_GROUPS =
+            Maps.filterKeys(
+                    OF_TOPICS,
+                    each ->
+                            !Set.of(AclOperation.WRITE, AclOperation.CREATE, AclOperation.ALTER)
+                                    .contains(each));
     private static final Map<AclOperation, Operation> OF_THE_CLUSTER =
             Map.of(
                     AclOperation.CREATE,

@@ -4,6 +4,7 @@ package io.taffrail.kafka.protocol;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.Position;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.coordinator.Commit;
 import io.taffrail.kafka.coordinator.Coordinator;
 import io.taffrail.kafka.group.Verdict;
 import io.taffrail.model.LogError;
@@ -63,7 +64,7 @@ final class OffsetCommitHandler {
         return call.coordinator()
                 .commit(
                         call.caller(),
-                        new Coordinator.Commit(
+                        new Commit(
                                 request.groupId(),
                                 call.sender(request.memberId(), request.groupInstanceId()),
                                 request.generationIdOrMemberEpoch(),

@@ -3,7 +3,7 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.coordinator.Coordinator;
+import io.taffrail.kafka.coordinator.Commit;
 import io.taffrail.kafka.group.Verdict;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
@@ -48,8 +48,8 @@ final class TxnOffsetCommitHandler {
                 }
             }
         }
-        Coordinator.Commit commit =
-                new Coordinator.Commit(
+        Commit commit =
+                new Commit(
                         request.groupId(),
                         call.sender(request.memberId(), request.groupInstanceId()),
                         request.generationIdOrMemberEpoch(),

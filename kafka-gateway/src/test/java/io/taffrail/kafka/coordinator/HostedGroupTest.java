@@ -78,14 +78,12 @@ class HostedGroupTest {
 
         assertThat(
                         Stream.of(
-                                        new Coordinator.Commit(
+                                        new Commit(
                                                 "billing", reader, 1, List.of(), Optional.empty()),
-                                        new Coordinator.Commit(
+                                        new Commit(
                                                 "billing", writer, 1, List.of(), Optional.empty()),
-                                        new Coordinator.Commit(
-                                                "billing", writer, 1, List.of(), transaction),
-                                        new Coordinator.Commit(
-                                                "billing", writer, 0, List.of(), transaction))
+                                        new Commit("billing", writer, 1, List.of(), transaction),
+                                        new Commit("billing", writer, 0, List.of(), transaction))
                                 .map(commit -> commit.verdictIn(group.members(), 5_000)))
                 .containsExactly(
                         Verdict.REBALANCE_IN_PROGRESS,
