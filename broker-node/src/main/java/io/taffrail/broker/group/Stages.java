@@ -113,7 +113,7 @@ final class Stages {
     private static Reply end(Draft draft, StageEvent.End event, WriterEntry writer) {
         Stage stage = writer.stage().orElseThrow();
         if (!stage.isOpen()) {
-            return writer.isOpen() || (stage.committed() && event.commits())
+            return writer.isOpen() || isAnsweredAfterClose(writer, event.commits())
                     ? new Reply.Staged(stage)
                     : closed(writer);
         }
@@ -130,6 +130,15 @@ final class Stages {
             Writers.close(draft, event.writerId(), "CLOSED"); // it has no number left
         }
         return new Reply.Staged(decided);
+    }
+
+    /**
+     * Returns whether a closed writer still confirms its last outcome. Kafka's clients ask for a
+     * new writer only after an abort has succeeded, which a replaced one must not do (K15).
+     */
+    private static boolean isAnsweredAfterClose(WriterEntry writer, boolean commits) {
+        return writer.stage().orElseThrow().committed() == commits
+                && (commits || !writer.closedCause().orElseThrow().equals("REPLACED"));
     }
 
     private static Reply closed(WriterEntry writer) {

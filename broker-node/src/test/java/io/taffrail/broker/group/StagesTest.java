@@ -127,6 +127,29 @@ class StagesTest {
     }
 
     @Test
+    void k15AWriterFromBeforeARestoreMayAbortUnlessItIsReplaced() {
+        StageEvent.End abort = new StageEvent.End(WRITER, NAME, OptionalInt.of(0), false);
+        long replaced = WriterIds.of(0, 0, 8);
+        open(replaced, "other");
+        open(WriterIds.of(0, 0, 9), "other");
+        restore();
+
+        assertThat(((Reply.Staged) driver.ask(abort)).stage().committed()).isFalse();
+        assertThat(commit()).isInstanceOf(Reply.Refused.class);
+        assertThat(driver.ask(new StageEvent.End(replaced, "other", OptionalInt.of(0), false)))
+                .isInstanceOf(Reply.Refused.class);
+    }
+
+    @Test
+    void k15AClosedWriterCannotAbortWhatItHasCommitted() {
+        commit();
+        restore();
+
+        assertThat(driver.ask(new StageEvent.End(WRITER, NAME, OptionalInt.of(0), false)))
+                .isInstanceOf(Reply.Refused.class);
+    }
+
+    @Test
     void k12ARestoreFinishesWhatWasDecided() {
         commit();
         restore();

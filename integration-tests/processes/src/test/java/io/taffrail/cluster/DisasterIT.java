@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -64,35 +65,44 @@ class DisasterIT {
             relay = opened;
             cluster = started;
             declare();
-            int settled;
-            int safe;
-            try (Shop shop = openShop(Map.of())) {
-                settled = awaitMore(shop);
-                awaitOutputs(settled);
-                harm(shop);
-                safe = shop.fed();
-                operate("backup", "now").requireDone();
-                awaitMore(shop);
-                for (ClusterNode node : cluster.nodes()) {
-                    node.kill();
-                }
+            try (Survivors survivors = new Survivors(asUser(cluster), asKafkaUser())) {
+                loseAndRestore(store, survivors);
             }
-            try (ObjectStore bucket = store.open("prod")) {
-                assertThat(TierClient.listAll(bucket, ""))
-                        .as("uploads of the tiered topic")
-                        .anyMatch(object -> object.key().endsWith(".manifest"));
-            }
-            assertThat(rehearse(store))
-                    .as("transfers in the rehearsal")
-                    .isGreaterThanOrEqualTo(safe);
-
-            restore();
-
-            Map<String, Integer> present = requireOneInstant();
-            assertThat(present.values()).allMatch(count -> count >= safe);
-            continueFrom(present, settled);
             assertThat(LoggedErrors.since(Instant.EPOCH, folder)).isEmpty();
         }
+    }
+
+    private void loseAndRestore(Seaweed store, Survivors survivors) throws Exception {
+        int settled;
+        int safe;
+        try (Shop shop = openShop(Map.of())) {
+            settled = awaitMore(shop);
+            awaitOutputs(settled);
+            harm(shop);
+            safe = shop.fed();
+            survivors.begin();
+            operate("backup", "now").requireDone();
+            awaitMore(shop);
+            relay.down(true);
+            survivors.write(2);
+            for (ClusterNode node : cluster.nodes()) {
+                node.kill();
+            }
+            relay.down(false);
+        }
+        try (ObjectStore bucket = store.open("prod")) {
+            assertThat(TierClient.listAll(bucket, ""))
+                    .as("uploads of the tiered topic")
+                    .anyMatch(object -> object.key().endsWith(".manifest"));
+        }
+        assertThat(rehearse(store)).as("transfers in the rehearsal").isGreaterThanOrEqualTo(safe);
+
+        restore();
+
+        Map<String, Integer> present = requireOneInstant();
+        assertThat(present.values()).allMatch(count -> count >= safe);
+        continueFrom(present, settled);
+        survivors.requireNoSilentLoss(() -> numbersIn(cluster, Survivors.TOPIC));
     }
 
     private ClusterOptions options(int nodes, URI endpoint) {
@@ -166,6 +176,7 @@ class DisasterIT {
                                     Shop.TABLE,
                                     Shop.JOBS_DONE,
                                     Shop.EVENTS_SEEN,
+                                    Survivors.TOPIC,
                                     MoneyWorker.POSTINGS))
                     .map(
                             name ->
@@ -180,8 +191,19 @@ class DisasterIT {
         }
         token =
                 operate(
-                                "user", "create", "shop", "--read", "*", "--write", "*", "--group",
-                                "*", "--work", Shop.JOBS)
+                                "user",
+                                "create",
+                                "shop",
+                                "--read",
+                                "*",
+                                "--write",
+                                "*",
+                                "--group",
+                                "*",
+                                "--work",
+                                Shop.JOBS,
+                                "--transactional-id",
+                                Survivors.TOPIC)
                         .requireDone()
                         .out()
                         .strip();
@@ -194,22 +216,35 @@ class DisasterIT {
     }
 
     private Shop openShop(Map<String, Integer> present) {
-        return new Shop(
-                asUser(cluster),
+        Map<String, Object> ofKafka = new HashMap<>(asKafkaUser());
+        ofKafka.putAll(
                 Map.of(
-                        "bootstrap.servers", kafkaPorts.stream().map(HostPort::toString).toList(),
-                        "group.id", "reports",
-                        "group.instance.id", "only",
-                        "auto.offset.reset", "earliest",
-                        "auto.commit.interval.ms", 100,
-                        "security.protocol", "SASL_SSL",
-                        "ssl.truststore.type", "PEM",
-                        "ssl.truststore.location", admin.tlsCa().orElseThrow().toString(),
-                        "sasl.mechanism", "SCRAM-SHA-256",
-                        "sasl.jaas.config",
-                                "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"shop\" password=\"%s\";"
-                                        .formatted(token.substring("shop:".length()))),
-                present);
+                        "group.id",
+                        "reports",
+                        "group.instance.id",
+                        "only",
+                        "auto.offset.reset",
+                        "earliest",
+                        "auto.commit.interval.ms",
+                        100));
+        return new Shop(asUser(cluster), ofKafka, present);
+    }
+
+    private Map<String, Object> asKafkaUser() {
+        return Map.of(
+                "bootstrap.servers",
+                kafkaPorts.stream().map(HostPort::toString).toList(),
+                "security.protocol",
+                "SASL_SSL",
+                "ssl.truststore.type",
+                "PEM",
+                "ssl.truststore.location",
+                admin.tlsCa().orElseThrow().toString(),
+                "sasl.mechanism",
+                "SCRAM-SHA-256",
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.scram.ScramLoginModule required username=\"shop\" password=\"%s\";"
+                        .formatted(token.substring("shop:".length())));
     }
 
     private static int awaitMore(Shop shop) throws Exception {

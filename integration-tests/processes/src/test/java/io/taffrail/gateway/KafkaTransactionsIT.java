@@ -35,8 +35,10 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.GroupType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.InvalidPidMappingException;
 import org.apache.kafka.common.errors.InvalidProducerEpochException;
 import org.apache.kafka.common.errors.ProducerFencedException;
+import org.apache.kafka.common.errors.UnknownProducerIdException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.StringDeserializer;
@@ -195,18 +197,75 @@ class KafkaTransactionsIT {
         }
     }
 
-    /** Spring's listeners seek back after a failed send, but not after a fenced commit. */
-    @Test
-    void aSendAfterTheTimeoutFails() throws Exception {
-        try (KafkaProducer<String, String> slow =
-                        begun("kt-timed-out", "transaction.timeout.ms", 1_000);
-                KafkaProducer<String, String> plain = kafka.producer()) {
-            plain.send(new ProducerRecord<>("kt-timed-out", "behind")).get();
-            assertThat(committed("kt-timed-out", 1)).containsExactly("behind");
-
-            assertThatThrownBy(() -> slow.send(new ProducerRecord<>("kt-timed-out", "late")).get())
-                    .hasCauseInstanceOf(InvalidProducerEpochException.class);
+    /** Returns a producer whose open transaction a timeout has aborted. */
+    private static KafkaProducer<String, String> timedOut(String name) throws Exception {
+        KafkaProducer<String, String> slow = begun(name, "transaction.timeout.ms", 1_000);
+        try (KafkaProducer<String, String> plain = kafka.producer()) {
+            plain.send(new ProducerRecord<>(name, "behind")).get();
         }
+        assertThat(committed(name, 1)).containsExactly("behind");
+        return slow;
+    }
+
+    /** Spring's listeners seek back after any error but that of a fenced producer. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSendAfterTheTimeoutFailsAndTheProducerGoesOn(boolean abortsFirst) throws Exception {
+        String name = "kt-timed-out-" + abortsFirst;
+        try (KafkaProducer<String, String> slow = timedOut(name)) {
+            if (abortsFirst) {
+                slow.abortTransaction();
+                slow.beginTransaction();
+            }
+
+            assertThatThrownBy(() -> slow.send(new ProducerRecord<>(name, "late")).get())
+                    .hasCauseInstanceOf(
+                            abortsFirst
+                                    ? UnknownProducerIdException.class
+                                    : InvalidProducerEpochException.class);
+
+            slow.abortTransaction();
+            slow.beginTransaction();
+            slow.send(new ProducerRecord<>(name, "again"));
+            slow.commitTransaction();
+        }
+        assertThat(committed(name, 2)).containsExactly("behind", "again");
+    }
+
+    @Test
+    void offsetsAfterTheTimeoutFailWithoutFencing() throws Exception {
+        String name = "kt-late-offsets";
+        try (KafkaProducer<String, String> slow = timedOut(name);
+                KafkaConsumer<String, String> member = member(name, "classic")) {
+            assertThatThrownBy(
+                            () ->
+                                    slow.sendOffsetsToTransaction(
+                                            Map.of(
+                                                    new TopicPartition(name, 0),
+                                                    new OffsetAndMetadata(1)),
+                                            member.groupMetadata()))
+                    .isInstanceOf(InvalidPidMappingException.class);
+        }
+    }
+
+    @Test
+    void aProducerThatHasTimedOutDoesNotFenceItsSuccessor() throws Exception {
+        String name = "kt-zombie";
+        try (KafkaProducer<String, String> zombie = timedOut(name);
+                KafkaProducer<String, String> successor =
+                        kafka.producer("transactional.id", name)) {
+            successor.initTransactions();
+            successor.beginTransaction();
+            successor.send(new ProducerRecord<>(name, "successor")).get();
+
+            assertThatThrownBy(() -> zombie.send(new ProducerRecord<>(name, "late")).get())
+                    .hasCauseInstanceOf(InvalidProducerEpochException.class);
+            assertThatThrownBy(zombie::abortTransaction)
+                    .isInstanceOf(ProducerFencedException.class);
+
+            successor.commitTransaction();
+        }
+        assertThat(committed(name, 2)).containsExactly("behind", "successor");
     }
 
     private static Map<TopicPartition, OffsetAndMetadata> positions(String group, boolean isStable)

@@ -4,6 +4,7 @@ package io.taffrail.kafka.protocol;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.model.LogFailure;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -34,7 +35,7 @@ final class KafkaWriters {
      *
      * @param knowsFenced whether the version of the request has PRODUCER_FENCED
      */
-    static Errors errorOf(LogFailure failure, boolean knowsFenced) {
+    static Errors errorOf(LogFailure failure, ApiKeys api, boolean knowsFenced) {
         Errors fenced = knowsFenced ? Errors.PRODUCER_FENCED : Errors.INVALID_PRODUCER_EPOCH;
         return switch (failure.error()) {
             case PRODUCER_FENCED -> fenced;
@@ -42,7 +43,7 @@ final class KafkaWriters {
                     switch (failure.metadata().getOrDefault("cause", "")) {
                         case "REPLACED" -> fenced;
                         case "IDLE" -> Errors.INVALID_PRODUCER_ID_MAPPING;
-                        default -> Errors.INVALID_PRODUCER_EPOCH;
+                        default -> ofAbortedWriter(api);
                     };
             case UNKNOWN_PRODUCER -> Errors.INVALID_PRODUCER_ID_MAPPING;
             case ACCESS_DENIED -> denial(failure.metadata().getOrDefault("permission", ""));
@@ -63,6 +64,21 @@ final class KafkaWriters {
                     Failures.passes(failure)
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                             : Errors.UNKNOWN_SERVER_ERROR;
+        };
+    }
+
+    /**
+     * Returns the error for a writer that a timeout, an operator or a restore has closed (K15).
+     * Where possible it does not say "fenced", because Spring then leaves its input to a successor.
+     */
+    private static Errors ofAbortedWriter(ApiKeys api) {
+        return switch (api) {
+            // Clients abort, and ask for a new id.
+            case ADD_PARTITIONS_TO_TXN -> Errors.UNKNOWN_PRODUCER_ID;
+            // Here that error would end a thread of Kafka Streams.
+            case ADD_OFFSETS_TO_TXN -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            // At that one, Flink would never get past the checkpoint.
+            default -> Errors.INVALID_PRODUCER_EPOCH;
         };
     }
 

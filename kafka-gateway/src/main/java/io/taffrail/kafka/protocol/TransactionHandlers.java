@@ -32,6 +32,7 @@ import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,7 +47,7 @@ final class TransactionHandlers {
     private TransactionHandlers() {}
 
     /** Logs what clients cannot show, because these responses have no message. */
-    static Errors errorOf(Throwable thrown, String transactionalId, boolean knowsFenced) {
+    static Errors errorOf(Throwable thrown, String transactionalId, ApiKeys api, Call call) {
         LogFailure failure = Failures.of(thrown);
         if (failure.error() == LogError.WRONG_TRANSACTION) {
             return Errors.CONCURRENT_TRANSACTIONS;
@@ -59,7 +60,13 @@ final class TransactionHandlers {
                         PlainText.line(failure.message()));
             }
         }
-        return KafkaWriters.errorOf(failure, knowsFenced);
+        boolean knowsFenced =
+                api != ApiKeys.TXN_OFFSET_COMMIT
+                        && call.version()
+                                >= (api == ApiKeys.INIT_PRODUCER_ID
+                                        ? FIRST_INIT_WITH_FENCED
+                                        : FIRST_VERSION_WITH_FENCED);
+        return KafkaWriters.errorOf(failure, api, knowsFenced);
     }
 
     /**
@@ -116,8 +123,8 @@ final class TransactionHandlers {
                                                         errorOf(
                                                                         thrown,
                                                                         request.transactionalId(),
-                                                                        call.version()
-                                                                                >= FIRST_INIT_WITH_FENCED)
+                                                                        ApiKeys.INIT_PRODUCER_ID,
+                                                                        call)
                                                                 .code()));
     }
 
@@ -171,7 +178,10 @@ final class TransactionHandlers {
                                         : errorOf(
                                                 thrown,
                                                 writer.getGroupId(),
-                                                call.version() >= FIRST_VERSION_WITH_FENCED));
+                                                request.getGroupIdsCount() > 0
+                                                        ? ApiKeys.ADD_OFFSETS_TO_TXN
+                                                        : ApiKeys.ADD_PARTITIONS_TO_TXN,
+                                                call));
     }
 
     static CompletableFuture<AddOffsetsToTxnResponseData> addOffsets(
@@ -320,7 +330,8 @@ final class TransactionHandlers {
                                     errorOf(
                                             thrown,
                                             request.transactionalId(),
-                                            call.version() >= FIRST_VERSION_WITH_FENCED);
+                                            ApiKeys.END_TXN,
+                                            call);
                             // Flink logs this one and goes on, so an old savepoint still starts.
                             return failure.error() == LogError.UNKNOWN_PRODUCER
                                     ? Errors.UNKNOWN_PRODUCER_ID

@@ -34,6 +34,7 @@ import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -138,7 +139,11 @@ final class TransactionListHandlers {
                 .exceptionally(
                         thrown ->
                                 response.setErrorCode(
-                                        KafkaWriters.errorOf(Failures.of(thrown), false).code()));
+                                        KafkaWriters.errorOf(
+                                                        Failures.of(thrown),
+                                                        ApiKeys.LIST_TRANSACTIONS,
+                                                        false)
+                                                .code()));
     }
 
     static CompletableFuture<DescribeTransactionsResponseData> describe(
@@ -166,6 +171,8 @@ final class TransactionListHandlers {
                                                         refusal(
                                                                 KafkaWriters.errorOf(
                                                                         Failures.of(thrown),
+                                                                        ApiKeys
+                                                                                .DESCRIBE_TRANSACTIONS,
                                                                         false)))
                                         .thenApply(state -> state.setTransactionalId(id)))
                 .thenApply(new DescribeTransactionsResponseData()::setTransactionStates);

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /** TxnOffsetCommit: stores positions that take effect with the producer's transaction (K8). */
@@ -81,7 +82,12 @@ final class TxnOffsetCommitHandler {
         LogFailure failure = Failures.of(thrown);
         return switch (failure.error()) {
             case ACCESS_DENIED, TRANSACTION_TOO_LARGE, INVALID_ARGUMENT ->
-                    TransactionHandlers.errorOf(thrown, request.transactionalId(), false).code();
+                    TransactionHandlers.errorOf(
+                                    thrown,
+                                    request.transactionalId(),
+                                    ApiKeys.TXN_OFFSET_COMMIT,
+                                    call)
+                            .code();
             // Another gateway has the lease, and can check that the sender needs to be no member.
             case GROUP_NOT_EMPTY -> Errors.NOT_COORDINATOR.code();
             default -> OffsetCommitHandler.code(failure, call);
