@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.grpc.StatusRuntimeException;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
@@ -12,14 +10,11 @@ import io.taffrail.broker.group.Decision;
 import io.taffrail.broker.group.Event;
 import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.group.Message;
 import io.taffrail.broker.group.Moment;
-import io.taffrail.broker.group.Principals;
 import io.taffrail.broker.group.Reply;
 import io.taffrail.broker.group.StageEvent;
 import io.taffrail.broker.group.StartQuery;
 import io.taffrail.broker.group.WriterShare;
-import io.taffrail.broker.group.WriterTable;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
@@ -30,9 +25,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,6 +60,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final StagedEndings endings;
     private final PendingInquiries inquiries;
     private final ExpiryWatch expiry;
+    private final GroupReads reads;
 
     private volatile CoordinatorState state; // other threads only look up the principals of writers
     private List<WaitingEvent> deciding = List.of(); // neither waiting nor in the outbox
@@ -99,6 +92,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         this.endings = new StagedEndings(this, environment);
         this.inquiries = new PendingInquiries(environment, this::add);
         this.expiry = new ExpiryWatch(writtenMs, time.now());
+        this.reads = new GroupReads(loop, environment, this::state, markerWaits);
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
@@ -123,73 +117,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         return reply;
     }
 
-    /**
-     * Returns whether a writer belongs to another principal. A client can find an id whose short
-     * hash fits two (G17).
-     */
-    public boolean isForeignWriter(long writerId, Optional<String> principal) {
-        return Principals.differ(
-                principal,
-                state.table()
-                        .writers()
-                        .find(writerId)
-                        .flatMap(writer -> writer.terms().principal()));
-    }
-
-    /**
-     * Returns a view of the state once everything in it is committed. Fails with a {@link
-     * StatusRuntimeException} if that does not happen, or with the one that {@code view} throws.
-     */
-    public <T> CompletableFuture<T> read(Function<CoordinatorState, T> view) {
-        CompletableFuture<T> answer = new CompletableFuture<>();
-        environment.run(() -> read(view, answer));
-        return answer;
-    }
-
-    private <T> void read(Function<CoordinatorState, T> view, CompletableFuture<T> answer) {
-        Consumer<LogFailure> fail =
-                why -> answer.completeExceptionally(StatusTranslator.toException(why));
-        if (hasEnded()) {
-            fail.accept(loop.ended().get());
-            return;
-        }
-        CoordinatorState now = state;
-        loop.answer(() -> complete(answer, () -> view.apply(now)), fail);
-    }
-
-    private static <T> void complete(CompletableFuture<T> answer, Supplier<T> view) {
-        try {
-            answer.complete(view.get());
-        } catch (StatusRuntimeException e) {
-            answer.completeExceptionally(e);
-        }
-    }
-
-    /**
-     * Completes when the partitions have confirmed the commits of a group's replaced writers. Fails
-     * with a {@link StatusRuntimeException} if that takes too long.
-     */
-    public CompletableFuture<Void> awaitMarkers(String groupId) {
-        return awaitMarkers(writers -> writers.unsettled(groupId));
-    }
-
-    /** Does the same for the last transaction of a staged writer (K5). */
-    public CompletableFuture<Void> awaitMarkers(long writerId) {
-        return awaitMarkers(
-                writers ->
-                        writers.find(writerId).filter(writer -> !writer.isSettled()).isPresent()
-                                ? List.of(writerId)
-                                : List.of());
-    }
-
-    private CompletableFuture<Void> awaitMarkers(Function<WriterTable, List<Long>> unsettled) {
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        environment.run(
-                () -> {
-                    markerWaits.add(unsettled.apply(state.table().writers()), time.ms(), done);
-                    loop.ended().ifPresent(markerWaits::end);
-                });
-        return done;
+    public GroupReads reads() {
+        return reads;
     }
 
     /** Like {@link #ask}, but first gathers the reports for the markers (K4). */
@@ -389,7 +318,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                 writer.value().ifPresent(value -> endings.note(writer.writerId(), value));
             }
         }
-        count(decision);
+        environment.counts().add(decision);
         decision.messages().forEach(message -> loop.sendLater(() -> members.send(message)));
         holdUntilSent(tasks, decision);
         for (int i = 0; i < tasks.size(); i++) {
@@ -441,32 +370,6 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
     }
 
-    private void count(Decision decision) {
-        long commits =
-                decision.replies().stream()
-                        .filter(reply -> reply instanceof Reply.Committed)
-                        .flatMap(reply -> ((Reply.Committed) reply).results().stream())
-                        .filter(Optional::isEmpty)
-                        .count();
-        environment.counts().commits().add(commits);
-        long rebalances =
-                decision.messages().stream()
-                        .filter(GroupCoordinator::movesPartitions)
-                        .flatMap(
-                                message ->
-                                        Optional.ofNullable(state.seats().get(message.stream()))
-                                                .stream())
-                        .map(CoordinatorState.Seat::groupId)
-                        .distinct()
-                        .count();
-        environment.counts().rebalances().add(rebalances);
-    }
-
-    private static boolean movesPartitions(Message message) {
-        return message instanceof Message.Changed changed
-                && !(changed.revoked().isEmpty() && changed.assigned().isEmpty());
-    }
-
     /**
      * Discards a decision. Callers get the failure. The other events stay in the queue, in their
      * order, until the next tick.
@@ -502,7 +405,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                                                 }));
     }
 
-    /** Returns the present state. Called on the coordinators' thread. */
+    /** Returns the present state, which may not be committed yet. */
     CoordinatorState state() {
         return state;
     }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.broker.group.CoordinatorState;
+import io.taffrail.broker.group.Decision;
+import io.taffrail.broker.group.Message;
+import io.taffrail.broker.group.Reply;
+import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -12,5 +17,32 @@ import java.util.concurrent.atomic.LongAdder;
 public record GroupCounts(LongAdder commits, LongAdder rebalances) {
     public GroupCounts() {
         this(new LongAdder(), new LongAdder());
+    }
+
+    void add(Decision decision) {
+        long commits =
+                decision.replies().stream()
+                        .filter(reply -> reply instanceof Reply.Committed)
+                        .flatMap(reply -> ((Reply.Committed) reply).results().stream())
+                        .filter(Optional::isEmpty)
+                        .count();
+        this.commits.add(commits);
+        long rebalances =
+                decision.messages().stream()
+                        .filter(GroupCounts::movesPartitions)
+                        .flatMap(
+                                message ->
+                                        Optional.ofNullable(
+                                                decision.next().seats().get(message.stream()))
+                                                .stream())
+                        .map(CoordinatorState.Seat::groupId)
+                        .distinct()
+                        .count();
+        this.rebalances.add(rebalances);
+    }
+
+    private static boolean movesPartitions(Message message) {
+        return message instanceof Message.Changed changed
+                && !(changed.revoked().isEmpty() && changed.assigned().isEmpty());
     }
 }

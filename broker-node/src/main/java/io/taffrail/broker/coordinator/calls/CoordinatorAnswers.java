@@ -65,6 +65,7 @@ final class CoordinatorAnswers {
                             .thenApply(answer -> response.setCommit(answer).build());
             case LIST ->
                     coordinator
+                            .reads()
                             .read(state -> state)
                             .thenCompose(state -> list(state, request))
                             .thenApply(answer -> response.setList(answer).build());
@@ -124,17 +125,19 @@ final class CoordinatorAnswers {
 
     private static CompletableFuture<DescribeGroupResponse> describe(
             GroupCoordinator coordinator, AskCoordinatorRequest request) {
-        return coordinator.read(
-                state -> {
-                    coordinator
-                            .refusalOfName(request.getDescribe().getGroupId())
-                            .ifPresent(
-                                    why -> {
-                                        throw StatusTranslator.toException(why);
-                                    });
-                    return GroupDescriptions.describe(
-                            state, request.getDescribe(), visible(request));
-                });
+        return coordinator
+                .reads()
+                .read(
+                        state -> {
+                            coordinator
+                                    .refusalOfName(request.getDescribe().getGroupId())
+                                    .ifPresent(
+                                            why -> {
+                                                throw StatusTranslator.toException(why);
+                                            });
+                            return GroupDescriptions.describe(
+                                    state, request.getDescribe(), visible(request));
+                        });
     }
 
     private CompletableFuture<ListGroupsResponse> list(

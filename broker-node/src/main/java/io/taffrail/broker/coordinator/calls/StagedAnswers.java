@@ -56,6 +56,7 @@ final class StagedAnswers {
                 .thenCompose(
                         participants ->
                                 coordinator
+                                        .reads()
                                         .awaitMarkers(writerId)
                                         .thenCompose(
                                                 marked ->
@@ -81,6 +82,7 @@ final class StagedAnswers {
                 .thenCompose(
                         stage ->
                                 coordinator
+                                        .reads()
                                         .awaitMarkers(writerId)
                                         .thenApply(
                                                 marked ->
@@ -115,6 +117,7 @@ final class StagedAnswers {
 
     CompletableFuture<WriterResponse> report(String ofGroup) {
         return coordinator
+                .reads()
                 .read(
                         state ->
                                 new ReportedShare(

@@ -49,7 +49,7 @@ final class WriterAnswers {
 
     CompletableFuture<WriterResponse> answer(WriterRequest request, Optional<String> principal) {
         Writer writer = request.getWriter();
-        if (coordinator.isForeignWriter(writer.getProducerId(), principal)) {
+        if (coordinator.reads().isForeignWriter(writer.getProducerId(), principal)) {
             return CoordinatorAnswers.fail(
                     LogFailure.of(
                             LogError.ACCESS_DENIED, "another principal has opened this writer"));
@@ -88,10 +88,17 @@ final class WriterAnswers {
                                             .map(WriterAnswers::question)
                                             .toList()));
             case DESCRIBE ->
-                    coordinator.read(state -> describe(state, request.getDescribe().getGroupId()));
+                    coordinator
+                            .reads()
+                            .read(state -> describe(state, request.getDescribe().getGroupId()));
             case GROUPS_OF ->
-                    coordinator.read(
-                            state -> groupsOf(state.table().writers(), request.getGroupsOf()));
+                    coordinator
+                            .reads()
+                            .read(
+                                    state ->
+                                            groupsOf(
+                                                    state.table().writers(),
+                                                    request.getGroupsOf()));
             case ADD -> staged.add(request.getAdd());
             case END -> staged.end(request.getEnd());
             case STAGE -> staged.stage(request.getStage());
@@ -118,6 +125,7 @@ final class WriterAnswers {
                 .thenCompose(
                         opened ->
                                 coordinator
+                                        .reads()
                                         .awaitMarkers(terms.groupId())
                                         .thenApply(marked -> opened));
     }
