@@ -57,6 +57,7 @@ final class ScheduledJobs {
                                 == 0);
         report.atMost("heap of the scheduled jobs, MiB", growth(queue.name, emptyMib), 32, 4);
         QueueLoads.writeBack();
+        evict(product.bench().folder());
         if (System.currentTimeMillis() > firstMs) {
             throw new IllegalStateException(
                     "the preparation was too slow, so the figures are void");
@@ -114,6 +115,17 @@ final class ScheduledJobs {
                                 ProducerRecord.of(topic, value.putLong(0, dueMs).array())
                                         .withDeliverAt(Instant.ofEpochMilli(dueMs)));
             }
+        }
+    }
+
+    /** Drops the nodes' files from the page cache, because reminders are old when they are due. */
+    private static void evict(Path folder) throws Exception {
+        String script =
+                "find \"$0\" -type f -size +1M -exec dd if={} iflag=nocache count=0 status=none ';'";
+        if (new ProcessBuilder("sh", "-c", script, folder.toString()).inheritIO().start().waitFor()
+                != 0) {
+            throw new IllegalStateException(
+                    "the files under " + folder + " stay in the page cache");
         }
     }
 
