@@ -24,7 +24,7 @@ func TestAJobIsNamedByTheResultOfSend(t *testing.T) {
 	expectEqual(t, must(client.CancelTask(ctx, topic, cancelled)).GetChanged(), true)
 	found := must(client.FindTasks(ctx, topic, []byte("k")))
 	expectEqual(t, len(found), 1)
-	expectEqual(t, found[0].GetState(), pb.TaskState_TASK_STATE_FINISHED)
+	expectEqual(t, found[0].GetState(), pb.TaskState_TASK_STATE_CANCELLED)
 	expectEqual(t, must(client.RedriveTask(ctx, topic, job)).GetCause(), "it is no dead letter")
 	expectEqual(t, must(client.DiscardTask(ctx, topic, job)).GetChanged(), false)
 	expectEqual(t, must(client.RetryTask(ctx, topic, job)).GetChanged(), true)

@@ -13,7 +13,7 @@ test("a job is named by the result of send", { skip: !node }, async (t) => {
   assert.equal(first.name.offset, BigInt(cancelled.offset));
   assert.equal((await client.cancelTask(topic, first.name)).changed, true);
   const [found, ...others] = await client.findTasks(topic, "k");
-  assert.deepEqual([found.state, others], [TaskState.FINISHED, []]);
+  assert.deepEqual([found.state, others], [TaskState.CANCELLED, []]);
   assert.match((await client.redriveTask(topic, job)).cause, /no dead letter/);
   assert.equal((await client.discardTask(topic, job)).changed, false);
   assert.equal((await client.retryTask(topic, `${topic}/${job.partition}/${job.offset}`)).changed, true);
@@ -25,7 +25,7 @@ test("a job is named by the result of send", { skip: !node }, async (t) => {
   };
   await client.work(topic, look, 1, { signal: stop.signal });
   assert.match(seen.join(), new RegExp(`^later,.*:${process.pid}$`));
-  assert.equal((await client.describeTask(topic, job)).state, TaskState.FINISHED);
+  assert.equal((await client.describeTask(topic, job)).state, TaskState.DONE);
   await assert.rejects(client.cancelTask(topic, Promise.resolve(job)), /awaited result of send/);
 });
 

@@ -83,21 +83,27 @@ const (
 	TaskState_TASK_STATE_FINISHED         TaskState = 7
 	TaskState_TASK_STATE_FINISHED_OR_DEAD TaskState = 8
 	TaskState_TASK_STATE_ABSENT           TaskState = 9
+	TaskState_TASK_STATE_DONE             TaskState = 10
+	TaskState_TASK_STATE_CANCELLED        TaskState = 11
+	TaskState_TASK_STATE_DISCARDED        TaskState = 12
 )
 
 // Enum value maps for TaskState.
 var (
 	TaskState_name = map[int32]string{
-		0: "TASK_STATE_UNSPECIFIED",
-		1: "TASK_STATE_UNREAD",
-		2: "TASK_STATE_DELAYED",
-		3: "TASK_STATE_WAITING",
-		4: "TASK_STATE_HELD",
-		5: "TASK_STATE_DYING",
-		6: "TASK_STATE_DEAD",
-		7: "TASK_STATE_FINISHED",
-		8: "TASK_STATE_FINISHED_OR_DEAD",
-		9: "TASK_STATE_ABSENT",
+		0:  "TASK_STATE_UNSPECIFIED",
+		1:  "TASK_STATE_UNREAD",
+		2:  "TASK_STATE_DELAYED",
+		3:  "TASK_STATE_WAITING",
+		4:  "TASK_STATE_HELD",
+		5:  "TASK_STATE_DYING",
+		6:  "TASK_STATE_DEAD",
+		7:  "TASK_STATE_FINISHED",
+		8:  "TASK_STATE_FINISHED_OR_DEAD",
+		9:  "TASK_STATE_ABSENT",
+		10: "TASK_STATE_DONE",
+		11: "TASK_STATE_CANCELLED",
+		12: "TASK_STATE_DISCARDED",
 	}
 	TaskState_value = map[string]int32{
 		"TASK_STATE_UNSPECIFIED":      0,
@@ -110,6 +116,9 @@ var (
 		"TASK_STATE_FINISHED":         7,
 		"TASK_STATE_FINISHED_OR_DEAD": 8,
 		"TASK_STATE_ABSENT":           9,
+		"TASK_STATE_DONE":             10,
+		"TASK_STATE_CANCELLED":        11,
+		"TASK_STATE_DISCARDED":        12,
 	}
 )
 
@@ -2729,7 +2738,7 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\aPutMode\x12\x18\n" +
 	"\x14PUT_MODE_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fPUT_MODE_CREATE\x10\x01\x12\x12\n" +
-	"\x0ePUT_MODE_ALTER\x10\x02*\xff\x01\n" +
+	"\x0ePUT_MODE_ALTER\x10\x02*\xc8\x02\n" +
 	"\tTaskState\x12\x1a\n" +
 	"\x16TASK_STATE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11TASK_STATE_UNREAD\x10\x01\x12\x16\n" +
@@ -2740,7 +2749,11 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x0fTASK_STATE_DEAD\x10\x06\x12\x17\n" +
 	"\x13TASK_STATE_FINISHED\x10\a\x12\x1f\n" +
 	"\x1bTASK_STATE_FINISHED_OR_DEAD\x10\b\x12\x15\n" +
-	"\x11TASK_STATE_ABSENT\x10\t*\x8a\x01\n" +
+	"\x11TASK_STATE_ABSENT\x10\t\x12\x13\n" +
+	"\x0fTASK_STATE_DONE\x10\n" +
+	"\x12\x18\n" +
+	"\x14TASK_STATE_CANCELLED\x10\v\x12\x18\n" +
+	"\x14TASK_STATE_DISCARDED\x10\f*\x8a\x01\n" +
 	"\n" +
 	"TaskAction\x12\x1b\n" +
 	"\x17TASK_ACTION_UNSPECIFIED\x10\x00\x12\x16\n" +

@@ -27,7 +27,8 @@ class TaskDescription:
 
     Attributes:
         name: Text such as "emails/0/42", which the other calls take.
-        state: A `State`, or "finished", "finished_or_dead" or "absent".
+        state: A `State`, or "done", "cancelled", "discarded", "finished" (in an unknown way),
+            "finished_or_dead" or "absent".
         due: Time for which it waits.
         letter: Name of its dead letter, if it is one or was redriven from one.
     """

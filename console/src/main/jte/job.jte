@@ -25,9 +25,9 @@
   <div id="job" hx-swap-oob="true">
     @template.part.queuePause(queue = queue)
     @if(state == TaskState.FINISHED && job.name().partition().topic().equals(queue.settings().deadTopic()))
-      <p class="note">This dead letter was redriven, discarded or has expired. If its job has failed again, that is among the <a href="${link("/queue/jobs", "queue", id, "state", "dead")}">dead jobs</a>.</p>
+      <p class="note">This dead letter has expired, or its job has failed again. In that case it is among the <a href="${link("/queue/jobs", "queue", id, "state", "dead")}">dead jobs</a>.</p>
     @elseif(state == TaskState.FINISHED)
-      <p class="note">The job is done, cancelled, discarded or expired.</p>
+      <p class="note">The job has ended, but the queue does not know how. Its record may have expired, or a reset may have skipped it.</p>
     @endif
     @if(state == TaskState.ABSENT)<p class="note warn">The topic has no record at this place.</p>@endif
     @if(state == TaskState.FINISHED_OR_DEAD)<p class="note warn">The job has ended. The queue has too many dead letters to say whether it is one.</p>@endif

@@ -26,6 +26,9 @@ class TaskState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     TASK_STATE_FINISHED: _ClassVar[TaskState]
     TASK_STATE_FINISHED_OR_DEAD: _ClassVar[TaskState]
     TASK_STATE_ABSENT: _ClassVar[TaskState]
+    TASK_STATE_DONE: _ClassVar[TaskState]
+    TASK_STATE_CANCELLED: _ClassVar[TaskState]
+    TASK_STATE_DISCARDED: _ClassVar[TaskState]
 
 class TaskAction(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -47,6 +50,9 @@ TASK_STATE_DEAD: TaskState
 TASK_STATE_FINISHED: TaskState
 TASK_STATE_FINISHED_OR_DEAD: TaskState
 TASK_STATE_ABSENT: TaskState
+TASK_STATE_DONE: TaskState
+TASK_STATE_CANCELLED: TaskState
+TASK_STATE_DISCARDED: TaskState
 TASK_ACTION_UNSPECIFIED: TaskAction
 TASK_ACTION_CANCEL: TaskAction
 TASK_ACTION_RETRY: TaskAction

@@ -31,7 +31,7 @@ final class JobAnswers {
     /** States that a list can select. */
     static final Set<TaskState> UNFINISHED =
             Stream.of(Job.State.values())
-                    .filter(state -> state != Job.State.FINISHED)
+                    .filter(state -> !state.hasEnded())
                     .map(JobAnswers::toProto)
                     .collect(Collectors.toUnmodifiableSet());
 
@@ -52,10 +52,14 @@ final class JobAnswers {
                     action.flatMap(
                             wanted ->
                                     jobs.refusalOf(job, epochOf(step), step.getKeyHash(), wanted));
+            Job before =
+                    action.equals(Optional.of(Job.Action.CANCEL))
+                            ? jobs.beforeCancellation(job)
+                            : job;
             if (action.isPresent() && refusal.isEmpty() && !request.getValidateOnly()) {
                 jobs.change(job, epochOf(step), step.getKeyHash(), action.get());
             }
-            answer.addJobs(toProto(job).setRefusal(refusal.orElse("")));
+            answer.addJobs(toProto(before).setRefusal(refusal.orElse("")));
         }
         return QueueResponse.newBuilder().setJobs(answer).build();
     }
@@ -142,6 +146,9 @@ final class JobAnswers {
             case HELD -> TaskState.TASK_STATE_HELD;
             case DYING -> TaskState.TASK_STATE_DYING;
             case DEAD -> TaskState.TASK_STATE_DEAD;
+            case DONE -> TaskState.TASK_STATE_DONE;
+            case CANCELLED -> TaskState.TASK_STATE_CANCELLED;
+            case DISCARDED -> TaskState.TASK_STATE_DISCARDED;
             case FINISHED -> TaskState.TASK_STATE_FINISHED;
         };
     }

@@ -157,9 +157,13 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
             } else {
                 result.setPreviousState(job.description().getState())
                         .setCause(
-                                job.description().getState() == TaskState.TASK_STATE_ABSENT
-                                        ? "the topic has no such record, or has not committed it yet"
-                                        : "it has ended, and there are too many dead letters to search: list them, and give the name of its letter");
+                                switch (job.description().getState()) {
+                                    case TASK_STATE_ABSENT ->
+                                            "the topic has no such record, or has not committed it yet";
+                                    case TASK_STATE_FINISHED_OR_DEAD ->
+                                            "it has ended, and there are too many dead letters to search: list them, and give the name of its letter";
+                                    default -> "it has ended, and its record is gone";
+                                });
             }
         }
         return response.build();

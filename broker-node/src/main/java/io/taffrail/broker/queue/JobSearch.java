@@ -6,7 +6,6 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.taffrail.api.internal.v1.JobPlace;
 import io.taffrail.api.internal.v1.JobState;
 import io.taffrail.api.internal.v1.JobStep;
-import io.taffrail.api.internal.v1.ScanJobs;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.TaskAction;
 import io.taffrail.api.v1.TaskDescription;
@@ -15,7 +14,6 @@ import io.taffrail.api.v1.TaskState;
 import io.taffrail.model.RefusedException;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,15 +25,6 @@ import java.util.stream.IntStream;
  * a dead letter (Q22). Its steps run one after the other.
  */
 final class JobSearch {
-    /** Copies of one job's letter that are told apart. A failover may store a second one. */
-    private static final int MAX_COPIES = 10;
-
-    private static final int RECORDS_IN_A_READ = 2_000;
-
-    /**
-     * Time by which a letter may seem older than its record, because two brokers' clocks differ.
-     */
-    private static final long SKEW_MS = 300_000;
 
     /**
      * Job that was asked for.
@@ -43,26 +32,19 @@ final class JobSearch {
      * @param step place to which an action applies, if there is one
      * @param copies steps that end the further dead letters of the job
      */
-    record Found(TaskDescription description, Optional<JobStep> step, List<JobStep> copies) {
-        static Found nowhere(TaskName name, TaskState state) {
-            return new Found(
-                    TaskDescription.newBuilder().setName(name).setState(state).build(),
-                    Optional.empty(),
-                    List.of());
-        }
-    }
+    record Found(TaskDescription description, Optional<JobStep> step, List<JobStep> copies) {}
 
     /** What is kept of a job's record or dead letter. */
     private record Seen(JobStep step, Optional<Long> timeMs, long appendTimeMs) {}
 
+    /** Job at the place that its name gives. */
+    private record Named(TaskName name, Seen record, JobState state) {}
+
     private final RemoteQueue queue;
     private final boolean seesUncommitted;
 
-    /** Unfinished letters of the jobs that have ended in the queue's topic. */
-    private final Map<TaskName, List<Seen>> letters = new LinkedHashMap<>();
-
-    private long readBytes;
-    private boolean isCutShort;
+    private final LetterSearch letters;
+    private final LetterSearch finishedLetters;
 
     /**
      * @param seesUncommitted whether records exist that an open transaction holds back
@@ -70,6 +52,8 @@ final class JobSearch {
     JobSearch(RemoteQueue queue, boolean seesUncommitted) {
         this.queue = queue;
         this.seesUncommitted = seesUncommitted;
+        this.letters = new LetterSearch(queue, false);
+        this.finishedLetters = new LetterSearch(queue, true);
     }
 
     CompletableFuture<List<Found>> find(List<TaskName> names) throws RefusedException {
@@ -113,102 +97,100 @@ final class JobSearch {
 
     private CompletableFuture<List<Found>> find(
             List<TaskName> names, List<Seen> seen, List<JobState> states) {
-        Map<TaskName, Integer> indexes = new HashMap<>();
-        long oldestMs = Long.MAX_VALUE;
+        Map<TaskName, Named> jobs = new HashMap<>();
         for (int i = 0; i < states.size(); i++) {
-            JobPlace place = states.get(i).getPlace();
-            indexes.put(queue.nameOf(place), i);
-            if (has(states.get(i), TaskState.TASK_STATE_FINISHED) && !queue.isLetter(place)) {
-                letters.put(queue.nameOf(place), new ArrayList<>());
-                oldestMs = Math.min(oldestMs, seen.get(i).appendTimeMs);
-            }
+            TaskName name = queue.nameOf(states.get(i).getPlace());
+            jobs.put(name, new Named(name, seen.get(i), states.get(i)));
         }
-        return searchLetters(Math.max(0, oldestMs - SKEW_MS))
+        List<Named> ended =
+                jobs.values().stream()
+                        .filter(job -> hasEnded(job.state) && !queue.isLetter(job.state.getPlace()))
+                        .toList();
+        ended.forEach(job -> letters.add(job.name, job.record.appendTimeMs));
+        return letters.run()
+                .thenCompose(done -> searchFinishedLetters(ended))
                 .thenCompose(
                         done ->
                                 RemoteQueue.inTurn(
                                         names,
                                         name ->
-                                                Optional.ofNullable(indexes.get(name))
-                                                        .map(
-                                                                i ->
-                                                                        find(
-                                                                                name,
-                                                                                seen.get(i),
-                                                                                states.get(i)))
-                                                        .orElseGet(
-                                                                () ->
-                                                                        completedFuture(
-                                                                                Found.nowhere(
-                                                                                        name,
-                                                                                        TaskState
-                                                                                                .TASK_STATE_ABSENT)))));
+                                                jobs.containsKey(name)
+                                                        ? find(jobs.get(name))
+                                                        : nowhere(
+                                                                name,
+                                                                TaskState.TASK_STATE_ABSENT)));
+    }
+
+    /** Looks further for the jobs of which only a letter can tell how they have ended. */
+    private CompletableFuture<?> searchFinishedLetters(List<Named> ended) {
+        for (Named job : ended) {
+            if (has(job.state, TaskState.TASK_STATE_FINISHED)
+                    && !letters.isCutShort()
+                    && letters.copiesOf(job.name, job.record.timeMs).isEmpty()) {
+                finishedLetters.add(job.name, job.record.appendTimeMs);
+            }
+        }
+        return finishedLetters.run();
     }
 
     private static boolean has(JobState job, TaskState state) {
         return job.getDescription().getState() == state;
     }
 
-    private CompletableFuture<Found> find(TaskName name, Seen record, JobState own) {
-        if (!letters.containsKey(name)) {
-            return describe(name, record.step, own, List.of());
-        }
-        List<JobStep> copies = copiesOf(record, letters.get(name));
-        return queue.take(copies, true)
-                .thenCompose(
-                        states -> {
-                            List<Integer> unfinished =
-                                    IntStream.range(0, states.size())
-                                            .filter(
-                                                    i ->
-                                                            !has(
-                                                                    states.get(i),
-                                                                    TaskState.TASK_STATE_FINISHED))
-                                            .boxed()
-                                            .toList();
-                            if (unfinished.isEmpty()) {
-                                return isCutShort
-                                        ? completedFuture(
-                                                Found.nowhere(
-                                                        name,
-                                                        TaskState.TASK_STATE_FINISHED_OR_DEAD))
-                                        : describe(name, record.step, own, List.of());
-                            }
-                            int present =
-                                    unfinished.stream()
-                                            .filter(
-                                                    i ->
-                                                            !has(
-                                                                    states.get(i),
-                                                                    TaskState.TASK_STATE_DEAD))
-                                            .findFirst()
-                                            .orElse(unfinished.get(unfinished.size() - 1));
-                            return describe(
-                                    name,
-                                    copies.get(present),
-                                    states.get(present),
-                                    unfinished.stream()
-                                            .filter(i -> i != present)
-                                            .map(i -> ending(copies.get(i), states.get(i)))
-                                            .toList());
-                        });
+    private static boolean hasEnded(JobState job) {
+        return !JobAnswers.UNFINISHED.contains(job.getDescription().getState());
     }
 
-    /**
-     * Leaves out the letters of former jobs with the same name, as before the topic was created
-     * again.
-     */
-    private static List<JobStep> copiesOf(Seen job, List<Seen> letters) {
-        Optional<Long> timeMs =
-                job.timeMs.or(
-                        () ->
-                                letters.isEmpty()
-                                        ? Optional.empty()
-                                        : letters.get(letters.size() - 1).timeMs);
-        return stepsOf(
-                letters.stream()
-                        .filter(letter -> letter.timeMs.isEmpty() || letter.timeMs.equals(timeMs))
-                        .toList());
+    private static CompletableFuture<Found> nowhere(TaskName name, TaskState state) {
+        return completedFuture(
+                new Found(
+                        TaskDescription.newBuilder().setName(name).setState(state).build(),
+                        Optional.empty(),
+                        List.of()));
+    }
+
+    private CompletableFuture<Found> find(Named job) {
+        List<JobStep> copies = new ArrayList<>(letters.copiesOf(job.name, job.record.timeMs));
+        if (!finishedLetters.isCutShort()) {
+            copies.addAll(finishedLetters.copiesOf(job.name, job.record.timeMs));
+        }
+        return queue.take(copies, true).thenCompose(states -> choose(job, copies, states));
+    }
+
+    /** Describes a job by an unfinished letter, else by its own ending, else by its last letter. */
+    private CompletableFuture<Found> choose(
+            Named job, List<JobStep> copies, List<JobState> states) {
+        List<Integer> unfinished =
+                IntStream.range(0, states.size())
+                        .filter(i -> !hasEnded(states.get(i)))
+                        .boxed()
+                        .toList();
+        if (!unfinished.isEmpty()) {
+            int present =
+                    unfinished.stream()
+                            .filter(i -> !has(states.get(i), TaskState.TASK_STATE_DEAD))
+                            .findFirst()
+                            .orElse(unfinished.get(unfinished.size() - 1));
+            return describe(
+                    job.name,
+                    copies.get(present),
+                    states.get(present),
+                    unfinished.stream()
+                            .filter(i -> i != present)
+                            .map(i -> ending(copies.get(i), states.get(i)))
+                            .toList());
+        }
+        if (has(job.state, TaskState.TASK_STATE_FINISHED)
+                && !queue.isLetter(job.state.getPlace())) {
+            if (letters.isCutShort()) {
+                return nowhere(job.name, TaskState.TASK_STATE_FINISHED_OR_DEAD);
+            }
+            if (!copies.isEmpty()) {
+                int last = copies.size() - 1;
+                return describe(job.name, copies.get(last), states.get(last), List.of());
+            }
+        }
+        return describe(job.name, job.record.step, job.state, List.of());
     }
 
     private static JobStep ending(JobStep copy, JobState state) {
@@ -228,7 +210,11 @@ final class JobSearch {
         boolean isUnread =
                 has(state, TaskState.TASK_STATE_UNREAD) || has(state, TaskState.TASK_STATE_DEAD);
         if (isUnread && !step.hasLeaderEpoch()) {
-            return completedFuture(Found.nowhere(name, TaskState.TASK_STATE_ABSENT));
+            return nowhere(name, TaskState.TASK_STATE_ABSENT);
+        }
+        if (has(state, TaskState.TASK_STATE_DONE) && !step.hasLeaderEpoch()) {
+            // The record was aborted, or was deleted a moment ago.
+            return nowhere(name, TaskState.TASK_STATE_FINISHED);
         }
         CompletableFuture<Optional<ConsumedRecord>> read =
                 isUnread || queue.isLetter(step.getPlace())
@@ -240,68 +226,5 @@ final class JobSearch {
                                 queue.describe(state, record).toBuilder().setName(name).build(),
                                 Optional.of(step),
                                 copies));
-    }
-
-    /** Begins at a time before which no letter of the jobs can have been written. */
-    private CompletableFuture<?> searchLetters(long sinceMs) {
-        if (letters.isEmpty()) {
-            return completedFuture(null);
-        }
-        return queue.scan(ScanJobs.newBuilder())
-                .thenCompose(
-                        scanned ->
-                                RemoteQueue.inTurn(
-                                        scanned.getCursorsList().stream()
-                                                .filter(
-                                                        cursor ->
-                                                                cursor.hasRedriveOffset()
-                                                                        && queue.knows(
-                                                                                cursor.getNext()))
-                                                .toList(),
-                                        cursor ->
-                                                queue.skipTo(
-                                                                sinceMs,
-                                                                cursor.getNext().toBuilder()
-                                                                        .setOffset(
-                                                                                cursor
-                                                                                        .getUnfinishedOffset())
-                                                                        .build())
-                                                        .thenCompose(this::search)));
-    }
-
-    private CompletableFuture<Void> search(JobPlace from) {
-        if (readBytes >= RemoteQueue.SEARCHED_BYTES) {
-            isCutShort = true;
-            return completedFuture(null);
-        }
-        return queue.read(from, RECORDS_IN_A_READ)
-                .thenCompose(
-                        read -> {
-                            readBytes += read.getSerializedSize();
-                            read.getRecordsList().forEach(record -> note(from, record));
-                            return read.getNext().getOffset() > from.getOffset()
-                                    ? search(
-                                            from.toBuilder()
-                                                    .setOffset(read.getNext().getOffset())
-                                                    .build())
-                                    : completedFuture(null);
-                        });
-    }
-
-    private void note(JobPlace partition, ConsumedRecord record) {
-        TaskContent letter = new TaskContent(queue.settings().getDeadTopic(), record);
-        LetterHeaders.origin(letter, queue.settings().getTopic())
-                .map(letters::get)
-                .ifPresent(
-                        copies -> {
-                            copies.add(
-                                    new Seen(
-                                            RemoteQueue.stepAt(partition, record),
-                                            LetterHeaders.originTimeMs(letter),
-                                            record.getAppendTimeMs()));
-                            if (copies.size() > MAX_COPIES) {
-                                copies.remove(0);
-                            }
-                        });
     }
 }

@@ -7,6 +7,8 @@ import com.google.common.primitives.ImmutableLongArray;
 import com.google.protobuf.ByteString;
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredCursor;
+import io.taffrail.api.internal.v1.StoredEndings;
+import io.taffrail.api.internal.v1.StoredHistoryStart;
 import io.taffrail.api.internal.v1.StoredHolder;
 import io.taffrail.api.internal.v1.StoredLastDue;
 import io.taffrail.api.internal.v1.StoredOpenTask;
@@ -35,6 +37,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -52,6 +55,8 @@ import java.util.Set;
  * 'R' topic id (16 bytes), partition (4 bytes), range (4), name    scheduled jobs
  * 'L' topic id (16 bytes), partition (4 bytes), name               the last of them that was due
  * 'S' topic id (16 bytes), partition (4 bytes), offset (8), name   a record to skip
+ *   'H' topic id (16 bytes), partition (4 bytes), name              the start of the endings
+ *   'E' topic id (16 bytes), partition (4 bytes), page (8), name    how jobs have ended
  * </pre>
  */
 final class QueueRecords {
@@ -61,6 +66,8 @@ final class QueueRecords {
     private static final byte RANGE = 'R';
     private static final byte LAST_DUE = 'L';
     private static final byte SKIP = 'S';
+    private static final byte HISTORY_START = 'H';
+    private static final byte ENDINGS = 'E';
 
     /** Size of the records at which a batch ends. */
     private static final int BATCH_BYTES = 1 << 20;
@@ -117,6 +124,15 @@ final class QueueRecords {
                     .put(name)
                     .array();
         }
+        if (record instanceof QueueRecord.OfHistoryStart start) {
+            return key(HISTORY_START, start.partition(), name.length).put(name).array();
+        }
+        if (record instanceof QueueRecord.OfEndings page) {
+            return key(ENDINGS, page.partition(), Long.BYTES + name.length)
+                    .putLong(page.number())
+                    .put(name)
+                    .array();
+        }
         return ByteBuffer.allocate(1 + name.length).put(QUEUE).put(name).array();
     }
 
@@ -152,6 +168,20 @@ final class QueueRecords {
                     .<com.google.protobuf.Message>mapToObj(
                             epoch -> StoredSkip.newBuilder().setLeaderEpoch(epoch).build())
                     .findAny();
+        }
+        if (record instanceof QueueRecord.OfHistoryStart start) {
+            return start.offset().stream()
+                    .<com.google.protobuf.Message>mapToObj(
+                            offset -> StoredHistoryStart.newBuilder().setOffset(offset).build())
+                    .findAny();
+        }
+        if (record instanceof QueueRecord.OfEndings page) {
+            return page.value()
+                    .map(
+                            bits ->
+                                    StoredEndings.newBuilder()
+                                            .setBits(ByteString.copyFrom(bits.toByteArray()))
+                                            .build());
         }
         return ((QueueRecord.OfQueue) record)
                 .value()
@@ -259,12 +289,12 @@ final class QueueRecords {
                     new QueueRecord.OfQueue(
                             name, Optional.of(entry(name, StoredQueue.parseFrom(value)))));
         }
-        if (!Set.of(CURSOR, TASKS, RANGE, LAST_DUE, SKIP).contains(kind)) {
+        if (!Set.of(CURSOR, TASKS, RANGE, LAST_DUE, SKIP, HISTORY_START, ENDINGS).contains(kind)) {
             return Optional.empty();
         }
         PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
         int number = kind == TASKS || kind == RANGE ? rest.getInt() : 0;
-        long offset = kind == SKIP ? rest.getLong() : 0;
+        long offset = kind == SKIP || kind == ENDINGS ? rest.getLong() : 0;
         String name = UTF_8.decode(rest).toString();
         return Optional.of(
                 switch (kind) {
@@ -290,6 +320,22 @@ final class QueueRecords {
                                     name,
                                     partition,
                                     Optional.of(mark(StoredLastDue.parseFrom(value))));
+                    case HISTORY_START ->
+                            new QueueRecord.OfHistoryStart(
+                                    name,
+                                    partition,
+                                    OptionalLong.of(
+                                            StoredHistoryStart.parseFrom(value).getOffset()));
+                    case ENDINGS ->
+                            new QueueRecord.OfEndings(
+                                    name,
+                                    partition,
+                                    offset,
+                                    Optional.of(
+                                            BitSet.valueOf(
+                                                    StoredEndings.parseFrom(value)
+                                                            .getBits()
+                                                            .toByteArray())));
                     default ->
                             new QueueRecord.OfSkip(
                                     name,

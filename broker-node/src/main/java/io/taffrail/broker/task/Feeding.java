@@ -6,6 +6,7 @@ import io.taffrail.broker.task.StoredTask.State;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -15,11 +16,16 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** Decisions on which records are read, and which of them become tasks (Q1, Q8, Q12). */
 final class Feeding {
     static final long PAUSE_MS = 250;
+
+    /**
+     * Largest distance between two tasks that share a read. Decoding more records between them
+     * costs more than a second read, so scattered jobs that are late would fall further behind.
+     */
+    private static final int MAX_GAP = 100;
 
     private final TaskTable table;
     private final Scheduling scheduling;
@@ -179,9 +185,11 @@ final class Feeding {
         }
         List<Read> reads = new ArrayList<>();
         for (Supply supply : supplies.values()) {
+            supply.marksAlone = !hasWorkers && (supply.marksAlone || hidesDueJobs(supply));
             if (nowMs >= supply.pausedUntilMs) {
                 if (supply.readOfCursor.isEmpty()
-                        && (supply.doubt.isPresent() || (hasWorkers && readsOn(supply)))) {
+                        && (supply.doubt.isPresent()
+                                || ((hasWorkers || supply.marksAlone) && readsOn(supply)))) {
                     supply.readOfCursor =
                             Optional.of(
                                     new Read(
@@ -205,21 +213,33 @@ final class Feeding {
     }
 
     /**
+     * Returns whether the census has only scheduled jobs, so that the records after it would count
+     * as due.
+     */
+    private boolean hidesDueJobs(Supply supply) {
+        return scheduling.mayMark()
+                && supply.lane.offset() != supply.stoppedAloneAt
+                && supply.lane.isCensusFullOfJobsAfter(table.wallMs());
+    }
+
+    /**
      * Returns the read of a task and of its neighbours that wait for their records, or will soon.
      */
     private Read readFrom(Task first) {
         Lane lane = first.lane;
-        long end = first.offset + Read.MAX_RECORDS;
-        long last =
-                table.settings().ordered()
-                        ? lane.open.lowerKey(end)
-                        : Stream.of(lane.needed, lane.unloaded)
-                                .flatMap(
-                                        tasks ->
-                                                tasks.tailSet(first).stream()
-                                                        .takeWhile(task -> task.offset < end))
-                                .mapToLong(task -> task.offset)
-                                .reduce(first.offset, Math::max);
+        Collection<Task> neighbours =
+                lane.open.subMap(first.offset, first.offset + Read.MAX_RECORDS).values();
+        long last = first.offset;
+        for (Task task : neighbours) {
+            if (task.offset - last > MAX_GAP) {
+                break;
+            }
+            if (table.settings().ordered()
+                    || lane.needed.contains(task)
+                    || lane.unloaded.contains(task)) {
+                last = task.offset;
+            }
+        }
         return new Read(
                 ++lastRead,
                 lane.partition,
@@ -292,6 +312,20 @@ final class Feeding {
             endDoubt(supply, supply.doubt.get());
         } else if (!workers.all().isEmpty()) {
             stock(supply, read.from(), (Read.Records) result, nowMs);
+        } else if (supply.marksAlone) {
+            mark(supply, read.from(), (Read.Records) result, nowMs);
+        }
+    }
+
+    /**
+     * Passes the scheduled records of a read, and keeps no other, because no worker would take it.
+     */
+    private void mark(Supply supply, LogPosition from, Read.Records read, long nowMs) {
+        stock(supply, from, read, nowMs);
+        if (supply.first() != null || supply.lane.offset() == from.offset()) {
+            restart(supply);
+            supply.marksAlone = false;
+            supply.stoppedAloneAt = supply.lane.offset();
         }
     }
 
@@ -386,6 +420,7 @@ final class Feeding {
                         .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
                         .toList());
         table.expireScheduled(lane, 0, offset);
+        table.endings().forgetBelow(lane.partition, offset);
         if (offset > lane.offset()) {
             table.countDeleted(lane, offset);
             lane.advance(new LogPosition(offset, OptionalInt.empty()));

@@ -19,8 +19,8 @@ public record Job(
         String error,
         String worker) {
     /**
-     * State of a job. The coordinator reads no record for it, so UNREAD and DEAD also stand for
-     * offsets without one.
+     * State of a job. The coordinator reads no record for it, so UNREAD, DEAD and DONE also stand
+     * for offsets without one.
      */
     public enum State {
         UNREAD,
@@ -29,7 +29,15 @@ public record Job(
         HELD,
         DYING,
         DEAD,
-        FINISHED
+        DONE,
+        CANCELLED,
+        DISCARDED,
+        /** It has become a dead letter, or has ended in an unknown way. */
+        FINISHED;
+
+        public boolean hasEnded() {
+            return compareTo(DONE) >= 0;
+        }
     }
 
     /** Change that an operator makes to a job. */

@@ -73,12 +73,16 @@ public final class Jobs {
             return lane.schedule
                     .find(offset)
                     .map(scheduled -> of(lane, scheduled))
-                    .orElse(Job.in(State.FINISHED, lane.partition, offset));
+                    .orElseGet(() -> ended(lane, offset));
         }
         if (epoch.isPresent() ? lane.skips.has(offset, epoch.getAsInt()) : lane.skips.has(offset)) {
-            return Job.in(State.FINISHED, lane.partition, offset);
+            return ended(lane, offset);
         }
         return Job.in(offset < lane.limit() ? State.UNREAD : State.DEAD, lane.partition, offset);
+    }
+
+    private Job ended(Lane lane, long offset) {
+        return Job.in(table.endings().of(lane.partition, offset), lane.partition, offset);
     }
 
     /**
@@ -160,8 +164,8 @@ public final class Jobs {
 
     private Optional<String> refusalOfState(State state, Job.Action action) {
         boolean isForLetters = action == Job.Action.REDRIVE || action == Job.Action.DISCARD;
-        if (state == State.FINISHED) {
-            return Optional.of("it is done, cancelled, discarded or expired");
+        if (state.hasEnded()) {
+            return Optional.of("it has ended already");
         }
         if (state == State.DYING) {
             return Optional.of(
@@ -184,6 +188,17 @@ public final class Jobs {
         return Optional.of(state == State.HELD ? "it is running" : "it is due already");
     }
 
+    /**
+     * Returns a job as its cancellation reports it: held, while an attempt that has timed out still
+     * runs.
+     */
+    public Job beforeCancellation(Job job) {
+        Task task = table.lanes().get(job.partition()).open.get(job.offset());
+        return task != null && task.state != StoredTask.State.DYING && workers.copiesOf(task) > 0
+                ? Job.in(State.HELD, job.partition(), job.offset())
+                : job;
+    }
+
     /** Takes an action that {@link #refusalOf} has just allowed. */
     public void change(Job job, OptionalInt epoch, long keyHash, Job.Action action) {
         Lane lane = table.lanes().get(job.partition());
@@ -191,6 +206,13 @@ public final class Jobs {
         Task task = lane.open.get(job.offset());
         if (action == Job.Action.CANCEL) {
             table.onCancelled();
+        }
+        if (!runs) {
+            table.endings()
+                    .put(
+                            lane.partition,
+                            job.offset(),
+                            action == Job.Action.CANCEL ? State.CANCELLED : State.DISCARDED);
         }
         if (task != null && runs) {
             table.hasten(task);

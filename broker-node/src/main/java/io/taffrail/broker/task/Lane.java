@@ -99,7 +99,7 @@ final class Lane {
                 partition, cursor, unfinishedOffset(), open.size() + schedule.size(), census);
     }
 
-    private long unfinishedOffset() {
+    long unfinishedOffset() {
         return Math.min(
                 Math.min(offset(), schedule.firstOffsetAfter(Integer.MIN_VALUE)),
                 open.isEmpty() ? Long.MAX_VALUE : open.firstKey());
@@ -163,6 +163,10 @@ final class Lane {
             return true;
         }
         return false;
+    }
+
+    boolean isCensusFullOfJobsAfter(long wallMs) {
+        return census.isFull() && census.earliestDueMs(offset()).orElse(0) > wallMs;
     }
 
     /** Returns whether the next gap may have been a job, which must count as expired (Q12). */

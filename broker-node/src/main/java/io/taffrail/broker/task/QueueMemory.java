@@ -16,11 +16,13 @@ public final class QueueMemory {
     private final Share tasks;
     private final Share workers;
     private final Share records;
+    private final Share endings;
 
     /** Memory of one queue. */
-    record Accounts(Account tasks, Account workers, Account records) {
+    record Accounts(Account tasks, Account workers, Account records, Account endings) {
         void close() {
-            List.of(tasks, workers, records).forEach(account -> account.add(-account.usedBytes));
+            List.of(tasks, workers, records, endings)
+                    .forEach(account -> account.add(-account.usedBytes));
         }
     }
 
@@ -63,15 +65,20 @@ public final class QueueMemory {
     public QueueMemory(long maxBytes) {
         tasks = new Share(maxBytes / 16 * 9);
         workers = new Share(maxBytes / 16);
-        records = new Share(maxBytes / 4);
+        records = new Share(maxBytes / 32 * 7);
+        endings = new Share(maxBytes / 32);
     }
 
     public long usedBytes() {
-        return tasks.usedBytes + workers.usedBytes + records.usedBytes;
+        return tasks.usedBytes + workers.usedBytes + records.usedBytes + endings.usedBytes;
     }
 
     Accounts open() {
-        return new Accounts(new Account(tasks), new Account(workers), new Account(records));
+        return new Accounts(
+                new Account(tasks),
+                new Account(workers),
+                new Account(records),
+                new Account(endings));
     }
 
     static LogFailure exceeded(String what, String remedy) {

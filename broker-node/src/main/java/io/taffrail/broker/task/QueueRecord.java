@@ -3,6 +3,7 @@ package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogPosition;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -27,6 +28,13 @@ public sealed interface QueueRecord {
             implements QueueRecord {}
 
     record OfSkip(String queue, PartitionId partition, long offset, OptionalInt leaderEpoch)
+            implements QueueRecord {}
+
+    record OfHistoryStart(String queue, PartitionId partition, OptionalLong offset)
+            implements QueueRecord {}
+
+    /** Page of {@link Endings}. Nobody changes its bits. */
+    record OfEndings(String queue, PartitionId partition, long number, Optional<BitSet> value)
             implements QueueRecord {}
 
     /**

@@ -2,9 +2,11 @@
 package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -29,9 +31,14 @@ public final class QueueTable {
         final SortedMap<Integer, QueueRecord.Marks> ranges = new TreeMap<>();
         final SortedMap<Long, Integer> skips = new TreeMap<>();
         Optional<Mark> lastDue = Optional.empty();
+        final SortedMap<Long, BitSet> endings = new TreeMap<>();
+        OptionalLong historyStart = OptionalLong.empty();
 
         /** Adds the records that delete all but the skips. */
         void deleteTasks(String queue, PartitionId partition, List<QueueRecord> records) {
+            if (historyStart.isPresent() || !endings.isEmpty()) {
+                Endings.addDeletion(queue, partition, endings.keySet(), records);
+            }
             pages.keySet()
                     .forEach(
                             number ->
@@ -71,6 +78,12 @@ public final class QueueTable {
                     .compute(range.number(), (key, before) -> range.value().orElse(null));
         } else if (record instanceof QueueRecord.OfLastDue last) {
             stored.of(last.partition()).lastDue = last.value();
+        } else if (record instanceof QueueRecord.OfHistoryStart start) {
+            stored.of(start.partition()).historyStart = start.offset();
+        } else if (record instanceof QueueRecord.OfEndings page) {
+            stored.of(page.partition())
+                    .endings
+                    .compute(page.number(), (key, before) -> page.value().orElse(null));
         } else if (record instanceof QueueRecord.OfSkip skip) {
             Map<Long, Integer> skips = stored.of(skip.partition()).skips;
             skip.leaderEpoch()

@@ -18,6 +18,10 @@ final class Scheduling {
         mayMark = true;
     }
 
+    boolean mayMark() {
+        return mayMark;
+    }
+
     /** Returns whether the record at a lane's cursor belongs into its schedule. */
     boolean isScheduled(Lane lane, TaskRecord record) {
         QueueSettings settings = table.settings();

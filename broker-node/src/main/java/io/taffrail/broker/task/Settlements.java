@@ -49,7 +49,7 @@ final class Settlements {
             return lost("the task has had another attempt since");
         }
         if (outcome instanceof Outcome.Done && task.state != State.DYING) {
-            table.finish(task);
+            table.succeed(task);
         } else if (task.state == State.HELD) {
             giveBack(task, outcome);
         } else if (wasLost || task.state == State.LAPSED || outcome instanceof Outcome.Done) {
@@ -72,7 +72,10 @@ final class Settlements {
             table.endWithAttempt(task);
             return lost("another attempt runs, with which the task will end");
         }
-        table.drop(List.of(task));
+        if (task.state == State.HELD) {
+            workers.announceLoss(task);
+        }
+        table.succeed(task);
         return Optional.empty();
     }
 

@@ -42,6 +42,11 @@ final class Skips {
         return Collections.unmodifiableMap(epochs);
     }
 
+    /** Returns the offset after the last skip, or 0. */
+    long endOffset() {
+        return epochs.isEmpty() ? 0 : epochs.lastKey() + 1;
+    }
+
     boolean isEmpty() {
         return epochs.isEmpty();
     }

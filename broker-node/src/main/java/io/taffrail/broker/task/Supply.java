@@ -50,6 +50,12 @@ final class Supply {
      */
     long unmarkedDueMs;
 
+    /** Whether the cursor passes scheduled records although no worker is connected (Q18). */
+    boolean marksAlone;
+
+    /** Offset at which that has last stopped. */
+    long stoppedAloneAt = -1;
+
     Supply(Lane lane, QueueMemory.Account memory) {
         this.lane = lane;
         this.memory = memory;

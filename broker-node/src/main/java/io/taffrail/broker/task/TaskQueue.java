@@ -10,7 +10,6 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,7 +30,6 @@ public final class TaskQueue {
     private static final long BURIED_BYTES = 1 << 20;
 
     private static final long BURY_AGAIN_MS = 1_000;
-    private static final int DESCRIBED_WORKERS = 100;
 
     private final String name;
     private final Grants grants;
@@ -83,6 +81,7 @@ public final class TaskQueue {
 
     /** Takes a partition from the log. Tasks that do not count there are deleted (Q1, Q13). */
     void restore(PartitionId partition, Cursor cursor, QueueTable.Parts parts, Moment now) {
+        table.endings().restore(partition, parts);
         Lane lane = add(new Lane(partition, cursor, true, memory.tasks()));
         lane.skips.restore(parts.skips);
         SortedMap<Long, Runnable> steps = new TreeMap<>();
@@ -114,13 +113,17 @@ public final class TaskQueue {
             LogPosition position,
             OptionalLong limit,
             Map<Long, Integer> skips) {
-        add(new Lane(
-                        partition,
-                        new Cursor(grants.next(), position, limit, Seen.NOTHING),
-                        false,
-                        memory.tasks()))
-                .skips
-                .restore(skips);
+        Lane lane =
+                add(
+                        new Lane(
+                                partition,
+                                new Cursor(grants.next(), position, limit, Seen.NOTHING),
+                                false,
+                                memory.tasks()));
+        lane.skips.restore(skips);
+        if (scheduling.mayMark()) {
+            table.endings().begin(lane);
+        }
     }
 
     private Lane add(Lane lane) {
@@ -285,9 +288,10 @@ public final class TaskQueue {
         table.controls(wanted);
     }
 
-    /** Lets scheduled jobs wait without being tasks, once the feature level allows that (Q18). */
+    /** Begins to keep marks and endings, once the feature level allows that (Q18, Q25). */
     public void allowSchedules() {
         scheduling.allowMarks();
+        table.lanes().values().forEach(table.endings()::begin);
     }
 
     /** Returns the single jobs, as of this time. */
@@ -337,6 +341,9 @@ public final class TaskQueue {
                 .ifPresent(
                         lane -> {
                             inherited.beforeReset(lane);
+                            if (lane.unfinishedOffset() < position.offset()) {
+                                table.endings().forgetBelow(partition, position.offset());
+                            }
                             table.dropAll(lane);
                             lane.rewind(grants.next(), position);
                             table.markChanged(lane);
@@ -402,98 +409,10 @@ public final class TaskQueue {
 
     /** Returns the state. Takes time in proportion to the open tasks. */
     public QueueFigures figures() {
-        Collection<Lane> lanes = table.lanes().values();
-        int open = 0;
-        int held = 0;
-        int dying = 0;
-        int delayed = 0;
-        long longestDelayMs = 0;
-        long longestLetterDelayMs = 0;
-        Map<PartitionId, QueueFigures.Due> due = new TreeMap<>();
-        for (Lane lane : lanes) {
-            due.put(lane.partition, lane.due(settings()));
-            open += lane.open.size() + lane.schedule.size();
-            delayed += lane.schedule.size() - lane.schedule.countDue(table.wallMs());
-            longestDelayMs = Math.max(longestDelayMs, lane.schedule.longestDelayMs(table.wallMs()));
-            for (Task task : lane.open.values()) {
-                if (task.state == State.HELD) {
-                    held++;
-                } else if (task.state == State.DYING) {
-                    dying++;
-                } else if (task.dueMs > table.wallMs()) {
-                    delayed++;
-                    long delayMs = task.dueMs - Math.min(task.appendTimeMs, table.wallMs());
-                    if (lane.isOfDeadTopic()) {
-                        longestLetterDelayMs = Math.max(longestLetterDelayMs, delayMs);
-                    } else {
-                        longestDelayMs = Math.max(longestDelayMs, delayMs);
-                    }
-                }
-            }
-        }
-        return new QueueFigures(
-                table.entry(),
-                partitions(),
-                due,
-                workers.all().size(),
-                workers.all().stream()
-                        .limit(DESCRIBED_WORKERS)
-                        .map(
-                                each ->
-                                        new QueueFigures.Load(
-                                                each.name(),
-                                                each.held.size(),
-                                                each.lost.size(),
-                                                each.places))
-                        .toList(),
-                open - delayed - held - dying,
-                delayed,
-                held,
-                dying,
-                longestDelayMs,
-                longestLetterDelayMs,
-                obstacle());
-    }
-
-    private Optional<String> obstacle() {
-        Optional<Lane> full =
-                table.lanes().values().stream()
-                        .filter(lane -> !table.hasPlace(lane) && lane.mayHaveUnread())
-                        .findFirst();
-        if (full.filter(lane -> lane.open.size() >= settings().maxOpen()).isPresent()) {
-            return Optional.of(
-                    "partition %d has %d open tasks, so its later records wait: raise max_open"
-                            .formatted(full.get().partition.partition(), full.get().open.size()));
-        }
-        if (feeding.awaitsMemory()) {
-            return Optional.of(
-                    "its coordinator has no memory for more scheduled jobs, so later records wait: raise "
-                            + QueueMemory.SETTING);
-        }
-        if (full.isPresent() || !unstarted.isEmpty()) {
-            return Optional.of(
-                    "its coordinator has no memory for more open tasks, so later records wait: raise "
-                            + QueueMemory.SETTING);
-        }
-        if (workers.allHang()) {
-            return Optional.of(
-                    "all workers are busy with tasks that they have lost, such as after the timeout: restart them, with SIGKILL if they hang");
-        }
-        if (hasWorkers() && table.readySuspectCount() > 1) {
-            return Optional.of(
-                    "%d tasks have each lost two workers, so a worker gets only one of them at a time: add workers, or wait"
-                            .formatted(table.readySuspectCount()));
-        }
-        return burialFailure
-                .filter(BurialFailure::lasts)
-                .map(failure -> "dead letters cannot be stored: " + failure.why.message())
-                .or(() -> feeding.failure().map(why -> "records cannot be read: " + why.message()))
-                .or(
-                        () ->
-                                workers.isCrowded()
-                                        ? Optional.of(
-                                                "half of the workers' places are busy with tasks that they have lost, such as after the timeout: restart them, with SIGKILL if they hang")
-                                        : Optional.empty());
+        return new Tally(table, workers, feeding)
+                .figures(
+                        !unstarted.isEmpty(),
+                        burialFailure.filter(BurialFailure::lasts).map(BurialFailure::why));
     }
 
     // The log
@@ -504,8 +423,12 @@ public final class TaskQueue {
             stored = table.entry();
             records.add(new QueueRecord.OfQueue(name, Optional.of(stored)));
         }
-        removed.forEach(lane -> lane.takeDeletion(name, records));
+        for (Lane lane : removed) {
+            lane.takeDeletion(name, records);
+            table.endings().takeDeletion(name, lane.partition, records);
+        }
         removed.clear();
+        table.endings().takeRecords(name, records);
         List<Lane> changed = table.takeChanged();
         changed.forEach(lane -> lane.takeCancellation(name, records));
         changed.forEach(lane -> lane.takeRecords(name, records));
@@ -522,6 +445,7 @@ public final class TaskQueue {
         List<Lane> left = new ArrayList<>();
         for (Lane lane : table.lanes().values()) {
             table.dropAll(lane);
+            table.endings().takeDeletion(name, lane.partition, records);
             if (lane.isOfDeadTopic()) {
                 left.add(lane);
             } else {

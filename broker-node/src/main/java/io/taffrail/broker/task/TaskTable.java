@@ -28,6 +28,7 @@ final class TaskTable {
     private final Workers workers;
     private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
     private final TaskLists lists = new TaskLists();
+    private final Endings endings;
     private final Set<Lane> changed = new LinkedHashSet<>();
     private QueueSettings settings;
     private long dead;
@@ -41,6 +42,7 @@ final class TaskTable {
     TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
         this.memory = memory;
         this.workers = workers;
+        this.endings = new Endings(memory.endings());
         this.settings = entry.settings();
         this.dead = entry.dead();
         this.expired = entry.expired();
@@ -52,6 +54,10 @@ final class TaskTable {
 
     QueueRecord.Entry entry() {
         return new QueueRecord.Entry(settings, dead, expired, deadExpired, cancelled, controls);
+    }
+
+    Endings endings() {
+        return endings;
     }
 
     Controls controls() {
@@ -262,8 +268,14 @@ final class TaskTable {
         }
     }
 
+    /** Removes a task whose work is done. */
+    void succeed(Task task) {
+        endings.put(task.lane.partition, task.offset, Job.State.DONE);
+        finish(task);
+    }
+
     /** Removes a task, and frees its key. */
-    void finish(Task task) {
+    private void finish(Task task) {
         Lane lane = task.lane;
         detach(task);
         explain(task, "");
@@ -504,7 +516,7 @@ final class TaskTable {
 
     private void store(Task task) {
         if (task.hasSucceeded) {
-            finish(task);
+            succeed(task);
             return;
         }
         task.lane.pages.markChanged(task.page);
@@ -552,6 +564,7 @@ final class TaskTable {
 
     void onBuried(Task task) {
         dead++;
+        endings.put(task.lane.partition, task.offset, Job.State.FINISHED);
         finish(task);
     }
 

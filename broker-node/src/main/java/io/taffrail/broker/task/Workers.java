@@ -104,7 +104,8 @@ final class Workers {
         return new Key(task.lane.partition, task.keyHash);
     }
 
-    private int copiesOf(Task task) {
+    /** Returns the number of its lost attempts that have had no answer. */
+    int copiesOf(Task task) {
         return copies.isEmpty() ? 0 : copies.getOrDefault(recordOf(task.id()), 0);
     }
 

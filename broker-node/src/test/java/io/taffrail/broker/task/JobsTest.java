@@ -15,10 +15,12 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Scheduled jobs, and an operator's changes of single ones (Q18 to Q24). */
+/** Scheduled jobs, and an operator's changes of single ones (Q18 to Q25). */
 class JobsTest {
     private static final long HOUR_MS = 3_600_000;
     private static final long KEY = 7;
@@ -246,8 +248,10 @@ class JobsTest {
         Stream.concat(driver.log.stream(), driver.queues.takeRecords().stream())
                 .forEach(table::apply);
         QueueTable.Parts left = table.queues().get(QueueDriver.QUEUE).of(driver.topic.id);
-        assertThat(List.of(left.ranges, left.skips, left.pages)).allMatch(Map::isEmpty);
+        assertThat(List.of(left.ranges, left.skips, left.pages, left.endings))
+                .allMatch(Map::isEmpty);
         assertThat(left.lastDue).isEmpty();
+        assertThat(left.historyStart).isEmpty();
     }
 
     @Test
@@ -354,5 +358,126 @@ class JobsTest {
         driver.pass(2_000);
 
         assertThat(worker.tasks).hasSize(30);
+    }
+
+    private List<State> states(FakePartition partition) {
+        return LongStream.range(0, partition.endOffset())
+                .mapToObj(offset -> job(partition, offset).state())
+                .toList();
+    }
+
+    @Test
+    void anEndedJobSaysHowAlsoAfterAFailover() {
+        Client worker = driver.join(1);
+        driver.append(0, 0, 0, 0, 0);
+        take(Action.CANCEL, driver.topic, 1);
+        worker.settle(DONE);
+        IntStream.range(0, 3).forEach(any -> worker.settle(new Outcome.Reject("no")));
+        take(Action.DISCARD, driver.deadTopic, 0);
+        take(Action.REDRIVE, driver.deadTopic, 2);
+        worker.settle(DONE);
+
+        driver.failOver();
+
+        assertThat(states(driver.topic))
+                .containsExactly(
+                        State.DONE,
+                        State.CANCELLED,
+                        State.FINISHED,
+                        State.FINISHED,
+                        State.FINISHED);
+        assertThat(states(driver.deadTopic))
+                .containsExactly(State.DISCARDED, State.DEAD, State.DONE);
+    }
+
+    @Test
+    void aJobThatWasSkippedOrHasExpiredIsNotDone() {
+        driver.append(0, 0, 0, 0);
+        driver.queue().onLogStart(driver.topic.id, 1);
+        assertThat(job(driver.topic, 0).state()).isEqualTo(State.FINISHED);
+        driver.queue().reset(driver.topic.id, new LogPosition(2, OptionalInt.empty()));
+        take(Action.CANCEL, driver.topic, 2);
+        Client worker = driver.join(1);
+        worker.settle(DONE);
+        assertThat(states(driver.topic))
+                .containsExactly(State.FINISHED, State.FINISHED, State.CANCELLED, State.DONE);
+
+        driver.queue().reset(driver.topic.id, new LogPosition(2, OptionalInt.empty()));
+        driver.run();
+        worker.settle(DONE);
+
+        assertThat(job(driver.topic, 2).state()).isEqualTo(State.DONE);
+    }
+
+    @Test
+    void theHistoryBeginsWithTheFeatureLevelAndSuccessesWriteNothingToIt() {
+        driver = new QueueDriver(QueueDriver.settings(false, 3, 0, 40), 64 << 20);
+        Client worker = driver.join(1);
+        driver.append(0);
+        worker.settle(new Outcome.Reject("no"));
+        assertThat(driver.log).noneMatch(QueueRecord.OfHistoryStart.class::isInstance);
+
+        driver.allowSchedules();
+        driver.append(0);
+        worker.settle(DONE);
+
+        assertThat(states(driver.topic)).containsExactly(State.FINISHED, State.DONE);
+        assertThat(driver.log).noneMatch(QueueRecord.OfEndings.class::isInstance);
+    }
+
+    @Test
+    void aFullHistoryForgetsItsOldestJobs() {
+        driver = begin(false, 192 << 10); // room for two pages
+        driver.append(new long[3 * Endings.PAGE_OFFSETS]);
+        List<Long> offsets = List.of(0L, 1L * Endings.PAGE_OFFSETS, 2L * Endings.PAGE_OFFSETS);
+
+        offsets.forEach(offset -> take(Action.CANCEL, driver.topic, offset));
+        driver.failOver();
+
+        assertThat(offsets.stream().map(offset -> job(driver.topic, offset).state()))
+                .containsExactly(State.FINISHED, State.CANCELLED, State.CANCELLED);
+    }
+
+    @Test
+    void aCancellationSaysThatAnAttemptAfterItsTimeoutStillRuns() {
+        Client worker = driver.join(1);
+        driver.append(0);
+        driver.pass(QueueDriver.TIMEOUT_MS + 100);
+        Jobs jobs = driver.queue().jobs(driver.now());
+
+        assertThat(job(driver.topic, 0).state()).isEqualTo(State.DELAYED);
+        assertThat(jobs.beforeCancellation(job(driver.topic, 0)).state()).isEqualTo(State.HELD);
+        worker.settle(new Outcome.Retry("interrupted", OptionalLong.empty()));
+        assertThat(jobs.beforeCancellation(job(driver.topic, 0)).state()).isEqualTo(State.DELAYED);
+    }
+
+    @Test
+    void withoutAWorkerManyScheduledJobsDoNotCountAsDue() {
+        schedule(Census.WINDOW + 500, HOUR_MS);
+        driver.append(0);
+        schedule(1, HOUR_MS);
+
+        driver.count(driver.topic);
+        driver.run();
+        driver.count(driver.topic);
+        driver.pass(1_000);
+
+        assertThat(driver.queue().figures().delayed()).isEqualTo(Census.WINDOW + 500);
+        assertThat(driver.queue().hasBacklog()).isFalse();
+        assertThat(driver.join(5).offsets()).containsExactly(Census.WINDOW + 500L);
+    }
+
+    @Test
+    void scatteredJobsAreReadWithoutTheRecordsBetweenThem() {
+        Client worker = driver.join(10);
+        for (int pair = 0; pair < 3; pair++) {
+            schedule(2, 1_000);
+            schedule(500, HOUR_MS);
+        }
+
+        driver.pass(1_000);
+
+        assertThat(worker.tasks).hasSize(6);
+        assertThat(driver.readsOfTasks).extracting(Read::maxRecords).containsExactly(2, 2, 2);
     }
 }

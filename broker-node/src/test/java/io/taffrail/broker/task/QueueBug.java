@@ -63,7 +63,9 @@ enum QueueBug {
     /** Q23: the log does not have the pause. */
     PAUSE_NOT_STORED,
     /** Q23: a new limit, or a new coordinator, begins with tokens. */
-    BUCKET_FULL_AT_START;
+    BUCKET_FULL_AT_START,
+    /** Q25: a job ends in the log before that has its ending. */
+    PAGES_BEFORE_ENDINGS;
 
     /** Returns the first seed whose history can show this bug. */
     long firstSeed() {
@@ -168,6 +170,7 @@ enum QueueBug {
         return switch (this) {
             case CURSOR_BEFORE_PAGES -> !(record instanceof QueueRecord.OfPage);
             case LAST_DUE_BEFORE_PAGES -> record instanceof QueueRecord.OfLastDue;
+            case PAGES_BEFORE_ENDINGS -> !(record instanceof QueueRecord.OfEndings);
             case RANGES_BEFORE_PAGES -> record instanceof QueueRecord.OfRange;
             case CURSOR_BEFORE_RANGES -> !(record instanceof QueueRecord.OfRange);
             case SKIP_BEFORE_PAGES ->

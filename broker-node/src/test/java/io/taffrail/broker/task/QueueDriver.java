@@ -81,6 +81,7 @@ final class QueueDriver {
     boolean areLeadersDown;
     boolean reportsCommits;
     long clockBehindMs;
+    final List<Read> readsOfTasks = new ArrayList<>();
     private final List<Read> reads = new ArrayList<>();
     private final Map<Read, Long> waitEnds = new HashMap<>();
     private long ms;
@@ -245,6 +246,9 @@ final class QueueDriver {
                 && found.next().equals(read.from())
                 && ms < waitEnds.computeIfAbsent(read, any -> ms + READ_WAIT_MS)) {
             return false;
+        }
+        if (!read.ofCursor()) {
+            readsOfTasks.add(read);
         }
         queue().onRead(read, result, now());
         return true;

@@ -146,6 +146,10 @@ final class QueueHistory {
         assertThat(queue().figures().entry().expired())
                 .describedAs("1: expired")
                 .isGreaterThanOrEqualTo(deleted);
+        for (FakePartition each : List.of(partitions.get(0), partitions.get(1), deadTopic)) {
+            ledger.requireTrueEndings(each, queue().jobs(now()));
+            queue().onLogStart(each.id, each.endOffset());
+        }
         ms += Workers.LEASE_MS;
         queue().tick(now());
         write();

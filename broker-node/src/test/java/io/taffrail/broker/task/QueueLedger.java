@@ -11,6 +11,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** Checks the invariants of queues from what workers and topics have seen. Knows no planted bug. */
@@ -30,6 +31,7 @@ final class QueueLedger {
     private final Map<Key, TaskId> running = new HashMap<>();
     private final Set<Key> ended = new HashSet<>(); // done by a worker, or in the dead topic
     private final Set<Key> confirmed = new HashSet<>();
+    private final Map<Key, Set<Job.State>> endings = new HashMap<>(); // that were attempted
     private final Map<PartitionId, Long> resets = new HashMap<>();
     private final Map<PartitionId, Long> redrives = new HashMap<>();
     private final Map<List<Object>, List<StoredTask>> pages = new HashMap<>();
@@ -68,6 +70,9 @@ final class QueueLedger {
         Key key = Key.of(partition, record);
         boolean ends = action == Job.Action.CANCEL || action == Job.Action.DISCARD;
         (ends ? ended : hastened).add(key);
+        if (ends) {
+            mayEnd(key, action == Job.Action.CANCEL ? Job.State.CANCELLED : Job.State.DISCARDED);
+        }
         return () -> {
             if (ends) {
                 confirmed.add(key);
@@ -170,6 +175,7 @@ final class QueueLedger {
         running.remove(key, id);
         if (outcome instanceof Outcome.Done) {
             ended.add(key);
+            mayEnd(key, Job.State.DONE);
         } else if (outcome instanceof Outcome.Retry && failed.add(id)) {
             failures.merge(key, 1, Integer::sum);
         }
@@ -202,5 +208,27 @@ final class QueueLedger {
         return records.stream()
                 .filter(record -> !ended.contains(Key.of(partition.id, record)))
                 .count();
+    }
+
+    private void mayEnd(Key key, Job.State ending) {
+        endings.computeIfAbsent(key, any -> new HashSet<>()).add(ending);
+    }
+
+    /** Checks that no job claims an ending that it has not had. */
+    void requireTrueEndings(FakePartition partition, Jobs jobs) {
+        for (TaskRecord record : partition.recordsBelow(partition.endOffset())) {
+            Key key = Key.of(partition.id, record);
+            Job.State state =
+                    jobs.find(partition.id, key.offset, OptionalInt.of(key.leaderEpoch))
+                            .orElseThrow()
+                            .state();
+            if (state.hasEnded()
+                    && state != Job.State.FINISHED
+                    && key.offset >= partition.startOffset()) {
+                assertThat(endings.getOrDefault(key, Set.of()))
+                        .describedAs("Q25: the ending of %s", key)
+                        .contains(state);
+            }
+        }
     }
 }

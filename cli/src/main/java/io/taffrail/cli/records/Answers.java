@@ -21,6 +21,7 @@ public final class Answers {
     private long sent;
     private long lastNumber;
     private long acknowledged;
+    private RecordMetadata lastStored;
     private final List<Long> failed = new ArrayList<>();
     private Failure first;
     private long firstMaybeStored = Long.MAX_VALUE;
@@ -59,7 +60,7 @@ public final class Answers {
                             if (thrown == null) {
                                 onAcknowledged.accept(number);
                             }
-                            take(number, thrown);
+                            take(number, stored, thrown);
                         });
     }
 
@@ -73,8 +74,9 @@ public final class Answers {
         lastNumber++;
     }
 
-    private synchronized void take(long number, Throwable thrown) {
+    private synchronized void take(long number, RecordMetadata stored, Throwable thrown) {
         if (thrown == null) {
+            lastStored = stored;
             acknowledged++;
         } else {
             Throwable cause = Futures.causeOf(thrown);
@@ -118,6 +120,11 @@ public final class Answers {
 
     public synchronized long acknowledged() {
         return acknowledged;
+    }
+
+    /** Returns the place of the record, if only one is stored. */
+    synchronized Optional<RecordMetadata> onlyStored() {
+        return acknowledged == 1 ? Optional.of(lastStored) : Optional.empty();
     }
 
     /**

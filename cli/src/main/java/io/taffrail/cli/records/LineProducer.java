@@ -14,6 +14,7 @@ import io.taffrail.cli.records.LineReader.LineTooLongException;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.admin.TaskName;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -208,6 +209,15 @@ public final class LineProducer {
         json.writeNumberField("seconds", progress.elapsedNanos() / 1e9);
         JsonLines.int64(json, "linesWithoutKey", maker.linesWithoutKey());
         JsonLines.int64(json, "keysNotUtf8", maker.keysNotUtf8());
+        if (job().isPresent()) {
+            json.writeStringField("job", job().get().toString());
+        }
+    }
+
+    private Optional<TaskName> job() {
+        return answers.onlyStored()
+                .filter(stored -> maker.schedules() && stored.offset().isPresent())
+                .map(TaskName::of);
     }
 
     /** Returns the result for the user: a line of numbers, and one line per remark. */
@@ -222,6 +232,7 @@ public final class LineProducer {
                         Plural.of(sentBytes, "byte"),
                         nanos / 1e9,
                         sentBytes * 1e3 / Math.max(nanos, 1)));
+        job().ifPresent(name -> text.append("\nthe job's name is ").append(name));
         if (maker.linesWithoutKey() > 0) {
             text.append('\n').append(LineReader.remarkOnMissingKeys(maker.linesWithoutKey()));
         }

@@ -134,7 +134,7 @@ public final class ProduceCommand implements Callable<Integer> {
             paramLabel = "TIME",
             converter = Units.Age.class,
             description =
-                    "Schedule each record as a job that work queues deliver after this time, such as 90m or 14d.")
+                    "Schedule each record as a job that work queues deliver after this time, such as 90m or 14d. For a single record, the summary names its job.")
     private Duration deliverAfter;
 
     @Option(

@@ -172,6 +172,10 @@ public final class RecordMaker {
         return deliverAfter.map(record::withDeliverAfter).orElse(record);
     }
 
+    boolean schedules() {
+        return deliverAfter.isPresent();
+    }
+
     static boolean isUtf8(byte[] bytes) {
         for (byte each : bytes) {
             if (each < 0) {

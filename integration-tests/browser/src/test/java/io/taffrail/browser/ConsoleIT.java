@@ -378,9 +378,9 @@ class ConsoleIT {
         click(AriaRole.BUTTON, "Cancel job");
         inDialog("button.danger").click();
 
-        expect(page.locator("#job")).containsText("finished");
+        expect(page.locator("#job")).containsText("cancelled");
         assertThat(client.admin().describeTask("chores", job).join().state())
-                .isEqualTo(TaskState.FINISHED);
+                .isEqualTo(TaskState.CANCELLED);
     }
 
     @Test

@@ -18,9 +18,15 @@ public enum TaskState {
     DYING,
     /** It is a dead letter. */
     DEAD,
-    /** It is done, cancelled, discarded or expired. */
+    /** A handler has succeeded, possibly after a redrive. */
+    DONE,
+    /** It was cancelled. */
+    CANCELLED,
+    /** Its dead letter was discarded. */
+    DISCARDED,
+    /** It has ended in an unknown way, such as by retention or a reset. */
     FINISHED,
-    /** It is one of the last two, but the queue has too many dead letters to search. */
+    /** It has ended or is a dead letter, but the queue has too many dead letters to search. */
     FINISHED_OR_DEAD,
     /** The topic has no such record. */
     ABSENT,

@@ -167,7 +167,7 @@ class JobsIT {
                     .extracting(TaskDescription::name, TaskDescription::state)
                     .containsExactly(tuple(job, TaskState.HELD));
             settle(SettleRequest.newBuilder().addDone(redriven.getId()));
-            assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+            assertThat(describe(job).state()).isEqualTo(TaskState.DONE);
             assertThat(await(admin.redriveQueue(name))).isZero();
             send(record("next"));
             assertThat(value(worker.next())).isEqualTo("next");
@@ -184,7 +184,8 @@ class JobsIT {
         Taffrail.Outcome again = queue("cancel", job, name + "/0/9", name + "/7/0");
 
         assertThat(again.exitCode()).isOne();
-        assertThat(again.out()).contains("finished", "the topic has no such record");
+        assertThat(again.out())
+                .contains("cancelled", "has ended already", "the topic has no such record");
         assertThat(queue("cancel", "other/0/0").err()).contains("are in topic " + name);
         assertThat(await(admin.describeQueue(name)))
                 .extracting(each -> each.unread().orElseThrow(), each -> each.cancelledTotal())
@@ -232,9 +233,37 @@ class JobsIT {
 
             queue("discard", job).requireDone();
 
-            assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+            assertThat(describe(job).state()).isEqualTo(TaskState.DISCARDED);
             assertThat(await(admin.redriveQueue(name))).isOne();
-            assertThat(value(worker.next())).isEqualTo("redriven");
+            Task redriven = worker.next();
+            assertThat(value(redriven)).isEqualTo("redriven");
+            settle(SettleRequest.newBuilder().addDone(redriven.getId()));
+            // The cursor has now passed all letters.
+            assertThat(List.of(describe(job).state(), describe(other).state()))
+                    .containsExactly(TaskState.DISCARDED, TaskState.DONE);
+        }
+    }
+
+    @Test
+    void anOffsetWithoutAJobIsNotDone() throws Exception {
+        try (var aborted =
+                        client.newTransactionalProducer(
+                                name + "-writer", TransactionSettings.defaults());
+                WorkCall worker = work(1)) {
+            aborted.send(record("x".repeat(100_000)));
+            Deadline.await(
+                    "the transaction is open",
+                    () ->
+                            !await(admin.listTransactions(name + "-writer"))
+                                    .transactions()
+                                    .isEmpty());
+            aborted.abort();
+            TaskName job = send(record("done"));
+            settle(SettleRequest.newBuilder().addDone(worker.next().getId()));
+
+            assertThat(describe(job).state()).isEqualTo(TaskState.DONE);
+            assertThat(describe(new TaskName(job.partition(), 0)).state())
+                    .isEqualTo(TaskState.FINISHED);
         }
     }
 
@@ -291,7 +320,7 @@ class JobsIT {
         assertThat(found).extracting(TaskDescription::name).containsExactlyElementsOf(jobs);
         assertThat(found)
                 .extracting(TaskDescription::state)
-                .startsWith(TaskState.DEAD, TaskState.FINISHED, TaskState.UNREAD);
+                .startsWith(TaskState.DEAD, TaskState.CANCELLED, TaskState.UNREAD);
         assertThat(await(admin.findTasks(name, new byte[0]))).isEmpty();
         assertThat(queue("tasks", name + "-0@0").out()).contains(" dead ");
 
@@ -355,8 +384,22 @@ class JobsIT {
     @Test
     void theCommandLineSchedulesAJobAndFindsIt() throws Exception {
         Taffrail taffrail = new Taffrail(folder, process.api());
-        taffrail.runHere("produce", name, "-k", "ada", "--message", "x", "--deliver-after", "1h")
-                .requireDone();
+        String summary =
+                taffrail.runHere(
+                                "produce",
+                                name,
+                                "-k",
+                                "ada",
+                                "--message",
+                                "x",
+                                "--deliver-after",
+                                "1h")
+                        .requireDone()
+                        .err();
+        assertThat(summary)
+                .contains(
+                        "the job's name is "
+                                + await(admin.listTasks(name, Set.of(), 1)).get(0).name());
 
         assertThat(queue("tasks", "--key", "ada").out()).contains("DUE", "unread");
         assertThat(
