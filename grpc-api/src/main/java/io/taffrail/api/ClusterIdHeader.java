@@ -23,7 +23,7 @@ public final class ClusterIdHeader {
                                 + found
                                 + ", but the client to cluster "
                                 + expected
-                                + "; check the address, tunnels and api.advertised")
+                                + "; check the address, tunnels and api.advertised. After a restore, restart the client")
                 .with("cluster_id", found);
     }
 }

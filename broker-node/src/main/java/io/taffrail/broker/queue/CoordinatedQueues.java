@@ -348,7 +348,8 @@ final class CoordinatedQueues implements QueueCoordinator {
                     why -> ifPresent(name, queue, () -> onUnburied(queue, letters, why)));
         }
         if (unsentBytes == 0 || environment.transit().hasRoomForDeliveries()) {
-            queue.takeReads(now).forEach(read -> reads.begin(name, queue, read));
+            queue.takeReads(now, environment.transit().spareTaskReads())
+                    .forEach(read -> reads.begin(name, queue, read));
         }
         return deals;
     }

@@ -28,8 +28,10 @@ final class QueueReads {
         void onRead(String name, TaskQueue queue, Read read, Read.Result result);
     }
 
-    /** Kind of read of which a queue has one at a time. */
-    private record Key(String queue, PartitionId partition, boolean ofCursor) {}
+    /**
+     * Read of a cursor, of which there is one at a time, or that of tasks with a number above 0.
+     */
+    private record Key(String queue, PartitionId partition, long number) {}
 
     private record Running(CompletableFuture<TaskReader.Answer> answer, int leaderEpoch) {
         void end(String why) {
@@ -52,12 +54,14 @@ final class QueueReads {
     }
 
     void begin(String name, TaskQueue queue, Read read) {
-        Key key = new Key(name, read.partition(), read.ofCursor());
+        Key key = new Key(name, read.partition(), read.ofCursor() ? 0 : read.number());
+        int taskReads = read.ofCursor() ? 0 : 1;
         boolean isLarge =
                 (read.ofCursor() ? behind.remove(key) : read.maxRecords() > 1)
                         && environment.transit().hasRoomForRead();
         int countedBytes = isLarge ? LARGE_BYTES : 0;
         environment.transit().addRead(countedBytes);
+        environment.transit().addTaskReads(taskReads);
         Running begun =
                 new Running(
                         environment
@@ -76,6 +80,7 @@ final class QueueReads {
                                 loop.run(
                                         () -> {
                                             environment.transit().addRead(-countedBytes);
+                                            environment.transit().addTaskReads(-taskReads);
                                             if (running.remove(key, begun)) {
                                                 if (answer.hasMore() && read.ofCursor()) {
                                                     behind.add(key);

@@ -6,9 +6,13 @@ package io.taffrail.broker.queue;
  * the coordinators' thread.
  */
 final class Transit {
+    /** Size that a read of a few tasks is taken to have. Its first record can be larger. */
+    private static final int TASK_READ_BYTES = 128 << 10;
+
     private final long limitBytes; // for each of the two kinds
     private long readBytes;
     private long unsentBytes;
+    private int taskReads;
 
     /**
      * @param maxBytes value of {@code queues.max.bytes}, of which {@link QueueMemory} leaves an
@@ -25,6 +29,16 @@ final class Transit {
     /** Counts a large read. A negative number ends it. */
     void addRead(long bytes) {
         readBytes += bytes;
+    }
+
+    /** Returns how many further reads of open tasks may begin. */
+    int spareTaskReads() {
+        return (int) Math.max(0, limitBytes / TASK_READ_BYTES - taskReads);
+    }
+
+    /** Counts reads of open tasks. A negative number ends them. */
+    void addTaskReads(int count) {
+        taskReads += count;
     }
 
     boolean hasRoomForDeliveries() {

@@ -6,7 +6,6 @@ import io.taffrail.broker.task.StoredTask.State;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,12 +19,6 @@ import java.util.Set;
 /** Decisions on which records are read, and which of them become tasks (Q1, Q8, Q12). */
 final class Feeding {
     static final long PAUSE_MS = 250;
-
-    /**
-     * Largest distance between two tasks that share a read. Decoding more records between them
-     * costs more than a second read, so scattered jobs that are late would fall further behind.
-     */
-    private static final int MAX_GAP = 100;
 
     private final TaskTable table;
     private final Scheduling scheduling;
@@ -177,8 +170,13 @@ final class Feeding {
 
     // Requests
 
-    /** Returns the reads that must begin now. */
-    List<Read> takeReads(long nowMs) {
+    /**
+     * Returns the reads that must begin now.
+     *
+     * @param spareReads number of reads of tasks that may begin beside the first of each lane
+     */
+    List<Read> takeReads(long nowMs, int spareReads) {
+        int spareLeft = spareReads;
         boolean hasWorkers = !workers.all().isEmpty();
         if (!memory.hasRoomFor(1)) {
             dropBlocked();
@@ -200,11 +198,15 @@ final class Feeding {
                                             Read.MAX_RECORDS));
                     reads.add(supply.readOfCursor.get());
                 }
-                if (supply.readOfTasks.isEmpty() && supply.doubt.isEmpty()) {
-                    supply.readOfTasks = firstWanted(supply, hasWorkers).map(this::readFrom);
-                    supply.readOfTasks.ifPresent(reads::add);
+                if (supply.readsOfTasks.isEmpty()) {
+                    readTasks(supply, hasWorkers, reads);
                 }
-                if (supply.readOfCursor.isEmpty() && supply.readOfTasks.isEmpty()) {
+                while (spareLeft > 0
+                        && mayReadBeside(supply)
+                        && readTasks(supply, hasWorkers, reads)) {
+                    spareLeft--;
+                }
+                if (supply.readOfCursor.isEmpty() && supply.readsOfTasks.isEmpty()) {
                     supply.failure = Optional.empty(); // no read follows that could withdraw it
                 }
             }
@@ -220,32 +222,6 @@ final class Feeding {
         return scheduling.mayMark()
                 && supply.lane.offset() != supply.stoppedAloneAt
                 && supply.lane.isCensusFullOfJobsAfter(table.wallMs());
-    }
-
-    /**
-     * Returns the read of a task and of its neighbours that wait for their records, or will soon.
-     */
-    private Read readFrom(Task first) {
-        Lane lane = first.lane;
-        Collection<Task> neighbours =
-                lane.open.subMap(first.offset, first.offset + Read.MAX_RECORDS).values();
-        long last = first.offset;
-        for (Task task : neighbours) {
-            if (task.offset - last > MAX_GAP) {
-                break;
-            }
-            if (table.settings().ordered()
-                    || lane.needed.contains(task)
-                    || lane.unloaded.contains(task)) {
-                last = task.offset;
-            }
-        }
-        return new Read(
-                ++lastRead,
-                lane.partition,
-                new LogPosition(first.offset, OptionalInt.empty()),
-                false,
-                (int) (last - first.offset + 1));
     }
 
     /** Frees the memory of lanes that cannot go on, so that they starve no other. */
@@ -268,31 +244,36 @@ final class Feeding {
                 && (memory.hasRoomFor(1) || (stocked.isEmpty() && table.readyCount() == 0));
     }
 
-    private Optional<Task> firstWanted(Supply supply, boolean hasWorkers) {
-        Lane lane = supply.lane;
-        if (!lane.needed.isEmpty()) {
-            return Optional.of(lane.needed.first());
+    private boolean mayReadBeside(Supply supply) {
+        return !supply.readsOfTasks.isEmpty()
+                && supply.readsOfTasks.hasRoom()
+                && supply.failure.isEmpty()
+                && memory.hasRoomFor(1);
+    }
+
+    /** Adds the next read for a lane's open tasks. Returns false if none is wanted. */
+    private boolean readTasks(Supply supply, boolean hasWorkers, List<Read> reads) {
+        if (supply.doubt.isPresent()) {
+            return false;
         }
-        return hasWorkers
-                        && !lane.unloaded.isEmpty()
-                        && (memory.hasRoomFor(1) || table.readyCount() == 0)
-                ? Optional.of(supply.nextUnloaded())
-                : Optional.empty();
+        Optional<Task> first = supply.readsOfTasks.nextNeeded();
+        if (first.isEmpty() && hasWorkers && (memory.hasRoomFor(1) || table.readyCount() == 0)) {
+            first = supply.readsOfTasks.nextUnloaded();
+        }
+        first.ifPresent(
+                task ->
+                        reads.add(
+                                supply.readsOfTasks.begin(
+                                        ++lastRead, task, table.settings().ordered())));
+        return first.isPresent();
     }
 
     // Answers
 
     void onRead(Read read, Read.Result result, long nowMs) {
         Supply supply = supplies.get(read.partition());
-        if (supply == null
-                || !Optional.of(read)
-                        .equals(read.ofCursor() ? supply.readOfCursor : supply.readOfTasks)) {
+        if (supply == null || !supply.takeAnswerOf(read)) {
             return; // the cursor was moved meanwhile
-        }
-        if (read.ofCursor()) {
-            supply.readOfCursor = Optional.empty();
-        } else {
-            supply.readOfTasks = Optional.empty();
         }
         supply.failure = Optional.empty();
         if (result instanceof Read.Failed failed) {
@@ -432,6 +413,7 @@ final class Feeding {
     /** Asks about the cursor first, because the log may diverge below the task. */
     private void doubt(Supply supply, long offset, boolean isReplaced) {
         supply.doubt = Optional.of(new Supply.Doubt(offset, isReplaced));
+        supply.readsOfTasks.clear();
         restart(supply);
     }
 

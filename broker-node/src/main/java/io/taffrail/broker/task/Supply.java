@@ -28,10 +28,9 @@ final class Supply {
     private final Deque<TaskRecord> ahead = new ArrayDeque<>();
     private long aheadBytes;
     private LogPosition end;
-    private long lastTaskOffset = -1;
 
     Optional<Read> readOfCursor = Optional.empty();
-    Optional<Read> readOfTasks = Optional.empty();
+    final TaskReads readsOfTasks;
     Optional<Doubt> doubt = Optional.empty();
     Optional<LogFailure> failure = Optional.empty();
 
@@ -58,6 +57,7 @@ final class Supply {
 
     Supply(Lane lane, QueueMemory.Account memory) {
         this.lane = lane;
+        this.readsOfTasks = new TaskReads(lane);
         this.memory = memory;
         this.end = lane.cursor().position();
     }
@@ -72,16 +72,13 @@ final class Supply {
         return ahead.size();
     }
 
-    /**
-     * Returns the next task to read. Reads go round, so that jobs which become due at low offsets
-     * starve no others.
-     */
-    Task nextUnloaded() {
-        Task later =
-                lane.unloaded.higher(new Task(lane, StoredTask.untried(lastTaskOffset, 0, 0, 0)));
-        Task next = later == null ? lane.unloaded.first() : later;
-        lastTaskOffset = next.offset;
-        return next;
+    /** Ends a read. Returns false if it was given up. */
+    boolean takeAnswerOf(Read read) {
+        if (readOfCursor.equals(Optional.of(read))) {
+            readOfCursor = Optional.empty();
+            return true;
+        }
+        return readsOfTasks.end(read);
     }
 
     /** Returns the position of the next read. */

@@ -203,9 +203,13 @@ public final class TaskQueue {
         return feeding.hasBacklog();
     }
 
-    /** Returns the reads that must begin now. */
-    public List<Read> takeReads(Moment now) {
-        return feeding.takeReads(now.ms());
+    /**
+     * Returns the reads that must begin now.
+     *
+     * @param spareReads number of reads of tasks that may begin beside the first of each partition
+     */
+    public List<Read> takeReads(Moment now, int spareReads) {
+        return feeding.takeReads(now.ms(), spareReads);
     }
 
     public void onRead(Read read, Read.Result result, Moment now) {

@@ -480,4 +480,21 @@ class JobsTest {
         assertThat(worker.tasks).hasSize(6);
         assertThat(driver.readsOfTasks).extracting(Read::maxRecords).containsExactly(2, 2, 2);
     }
+
+    @Test
+    void scatteredJobsAreReadSideBySideWithinTheLimits() {
+        driver.join(40);
+        for (int job = 0; job < 20; job++) {
+            schedule(1, 1_000);
+            schedule(200, HOUR_MS);
+        }
+        driver.clockBehindMs = -1_000;
+        TaskQueue queue = driver.queue();
+        queue.deal(driver.now());
+
+        assertThat(queue.takeReads(driver.now(), 2))
+                .extracting(read -> read.from().offset())
+                .containsExactly(0L, 201L, 402L);
+        assertThat(queue.takeReads(driver.now(), 100)).hasSize(TaskReads.MAX_AT_ONCE - 3);
+    }
 }

@@ -189,7 +189,7 @@ final class QueueDriver {
     private boolean step() {
         List<Delivery> deliveries = queue().deal(now());
         List<DeadLetter> dying = queue().takeDeadLetters();
-        reads.addAll(queue().takeReads(now()));
+        reads.addAll(queue().takeReads(now(), TaskReads.MAX_AT_ONCE));
         log.addAll(queues.takeRecords());
         if (reportsCommits) {
             queues.onCommitted(queues.lastGrant());

@@ -342,7 +342,7 @@ final class QueueHistory {
         List<Delivery> deliveries = queue().deal(now());
         operator.ifPresent(watching -> watching.onDeal(queue().controls(), deliveries, before, ms));
         List<DeadLetter> letters = queue().takeDeadLetters();
-        reads.addAll(queue().takeReads(now()));
+        reads.addAll(queue().takeReads(now(), 2));
         write();
         deliveries.forEach(this::onDealt);
         outbox.addAll(answers.stream().map(send -> new Waiting(log.size(), send)).toList());

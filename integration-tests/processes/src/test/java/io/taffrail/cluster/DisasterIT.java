@@ -65,7 +65,7 @@ class DisasterIT {
             relay = opened;
             cluster = started;
             declare();
-            try (Survivors survivors = new Survivors(asUser(cluster), asKafkaUser())) {
+            try (Survivors survivors = new Survivors(asKafkaUser())) {
                 loseAndRestore(store, survivors);
             }
             assertThat(LoggedErrors.since(Instant.EPOCH, folder)).isEmpty();
@@ -80,11 +80,11 @@ class DisasterIT {
             awaitOutputs(settled);
             harm(shop);
             safe = shop.fed();
-            survivors.begin();
+            survivors.writeBeforeThePoint();
             operate("backup", "now").requireDone();
             awaitMore(shop);
             relay.down(true);
-            survivors.write(2);
+            survivors.writeAfterThePoint();
             for (ClusterNode node : cluster.nodes()) {
                 node.kill();
             }
@@ -102,7 +102,7 @@ class DisasterIT {
         Map<String, Integer> present = requireOneInstant();
         assertThat(present.values()).allMatch(count -> count >= safe);
         continueFrom(present, settled);
-        survivors.requireNoSilentLoss(() -> numbersIn(cluster, Survivors.TOPIC));
+        survivors.requireBothGoOn(() -> numbersIn(cluster, Survivors.TOPIC));
     }
 
     private ClusterOptions options(int nodes, URI endpoint) {

@@ -4,80 +4,67 @@ package io.taffrail.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.taffrail.client.ClientSettings;
-import io.taffrail.client.Producer;
-import io.taffrail.client.ProducerRecord;
-import io.taffrail.client.TaffrailClient;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.errors.UnknownProducerIdException;
 import org.apache.kafka.common.serialization.StringSerializer;
 
-/** Producers that nobody stops for a restore, so that their sequences are ahead of the log. */
+/**
+ * Kafka's producers that nobody stops for a restore, so that their sequences are ahead of the log.
+ * Taffrail's own clients refuse a cluster with another id.
+ */
 final class Survivors implements AutoCloseable {
     static final String TOPIC = "survivors";
 
-    private final TaffrailClient client;
-    private final Producer plain;
+    private final KafkaProducer<String, String> idempotent;
     private final KafkaProducer<String, String> transactional;
 
-    Survivors(ClientSettings settings, Map<String, Object> ofKafka) {
-        Map<String, Object> config = new HashMap<>(ofKafka);
+    Survivors(Map<String, Object> settings) {
+        Map<String, Object> config = new HashMap<>(settings);
+        idempotent = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         config.put("transactional.id", TOPIC);
-        client = TaffrailClient.connect(settings);
-        plain = client.newProducer();
         transactional = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
     }
 
-    void begin() throws Exception {
+    void writeBeforeThePoint() throws Exception {
         transactional.initTransactions();
-        write(1);
+        idempotent.send(record(1)).get();
+        commit(2);
     }
 
-    /** Writes a number with each producer. */
-    void write(int number) throws Exception {
-        plain.send(ProducerRecord.of(TOPIC, "" + number).withPartition(0)).get();
-        commit(number);
+    void writeAfterThePoint() throws Exception {
+        idempotent.send(record(3)).get();
+        commit(4);
+    }
+
+    private static ProducerRecord<String, String> record(int number) {
+        return new ProducerRecord<>(TOPIC, 0, null, Integer.toString(number));
     }
 
     private void commit(int number) throws Exception {
         transactional.beginTransaction();
-        transactional
-                .send(
-                        new org.apache.kafka.clients.producer.ProducerRecord<>(
-                                TOPIC, 0, null, "" + number))
-                .get();
+        transactional.send(record(number)).get();
         transactional.commitTransaction();
     }
 
-    /** Checks that what is acknowledged after the restore is stored, and that nobody is fenced. */
-    void requireNoSilentLoss(Supplier<List<Integer>> stored) throws Exception {
-        List<Integer> expected = new ArrayList<>(List.of(1, 1));
-        assertThat(stored.get()).isEqualTo(expected);
-        for (int number = 3; number < 6; number++) {
-            if (plain.send(ProducerRecord.of(TOPIC, "" + number).withPartition(0))
-                    .handle((result, thrown) -> thrown == null)
-                    .get()) {
-                expected.add(number);
-            }
-        }
-
+    /** Checks that both go on after the restore, and that what is acknowledged then is stored. */
+    void requireBothGoOn(Supplier<List<Integer>> stored) throws Exception {
+        idempotent.send(record(5)).get();
         assertThatThrownBy(() -> commit(6)).hasCauseInstanceOf(UnknownProducerIdException.class);
         transactional.abortTransaction();
         commit(7);
 
-        expected.add(7);
-        assertThat(stored.get()).isEqualTo(expected);
+        assertThat(stored.get()).containsExactly(1, 2, 5, 7);
     }
 
     @Override
     public void close() {
+        idempotent.close(Duration.ZERO);
         transactional.close(Duration.ZERO);
-        client.close();
     }
 }
