@@ -56,14 +56,18 @@ final class Writers {
                 .writers()
                 .named(terms.groupId(), terms.name())
                 .ifPresent(
-                        holder ->
-                                draft.put(
-                                        holder,
-                                        entry(draft, holder)
-                                                .closed("REPLACED", draft.now().wallMs())
-                                                .withoutName()));
+                        holder -> draft.put(holder, replaced(entry(draft, holder), draft.now())));
         draft.put(event.writerId(), opened);
         return event.isStaged() && holderId != 0 ? new Reply.Succeeded() : new Reply.Done();
+    }
+
+    /**
+     * A staged writer that was closed before gets this cause too, so that its client gives up
+     * (K15).
+     */
+    private static WriterEntry replaced(WriterEntry holder, Moment now) {
+        WriterEntry closed = holder.closed("REPLACED", now.wallMs()).withoutName();
+        return holder.stage().isPresent() ? closed.withCause("REPLACED") : closed;
     }
 
     static Reply close(Draft draft, Event.CloseWriter event) {

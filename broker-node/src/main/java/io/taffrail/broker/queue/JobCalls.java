@@ -151,7 +151,13 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                     response.addResultsBuilder().setName(job.description().getName());
             if (job.step().isPresent()) {
                 JobState state = taken.next();
-                result.setPreviousState(state.getDescription().getState())
+                TaskState previous = state.getDescription().getState();
+                // If it has ended since the search, nobody has checked that its record was
+                // committed.
+                boolean isUnchecked =
+                        previous == TaskState.TASK_STATE_DONE
+                                && previous != job.description().getState();
+                result.setPreviousState(isUnchecked ? TaskState.TASK_STATE_FINISHED : previous)
                         .setChanged(state.getRefusal().isEmpty())
                         .setCause(state.getRefusal());
             } else {

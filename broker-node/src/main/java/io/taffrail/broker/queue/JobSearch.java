@@ -126,6 +126,7 @@ final class JobSearch {
         for (Named job : ended) {
             if (has(job.state, TaskState.TASK_STATE_FINISHED)
                     && !letters.isCutShort()
+                    && job.record.timeMs.isPresent()
                     && letters.copiesOf(job.name, job.record.timeMs).isEmpty()) {
                 finishedLetters.add(job.name, job.record.appendTimeMs);
             }
@@ -185,7 +186,8 @@ final class JobSearch {
             if (letters.isCutShort()) {
                 return nowhere(job.name, TaskState.TASK_STATE_FINISHED_OR_DEAD);
             }
-            if (!copies.isEmpty()) {
+            // Without its record, a letter may be that of a former topic's job.
+            if (!copies.isEmpty() && job.record.timeMs.isPresent()) {
                 int last = copies.size() - 1;
                 return describe(job.name, copies.get(last), states.get(last), List.of());
             }
@@ -212,19 +214,21 @@ final class JobSearch {
         if (isUnread && !step.hasLeaderEpoch()) {
             return nowhere(name, TaskState.TASK_STATE_ABSENT);
         }
-        if (has(state, TaskState.TASK_STATE_DONE) && !step.hasLeaderEpoch()) {
-            // The record was aborted, or was deleted a moment ago.
-            return nowhere(name, TaskState.TASK_STATE_FINISHED);
-        }
+        boolean isDone = has(state, TaskState.TASK_STATE_DONE);
         CompletableFuture<Optional<ConsumedRecord>> read =
-                isUnread || queue.isLetter(step.getPlace())
-                        ? queue.recordAt(step.getPlace(), seesUncommitted)
+                isUnread || isDone || queue.isLetter(step.getPlace())
+                        ? queue.recordAt(step.getPlace(), seesUncommitted && !isDone)
                         : completedFuture(Optional.empty());
-        return read.thenApply(
+        return read.thenCompose(
                 record ->
-                        new Found(
-                                queue.describe(state, record).toBuilder().setName(name).build(),
-                                Optional.of(step),
-                                copies));
+                        isDone && record.isEmpty() // aborted, or deleted a moment ago
+                                ? nowhere(name, TaskState.TASK_STATE_FINISHED)
+                                : completedFuture(
+                                        new Found(
+                                                queue.describe(state, record).toBuilder()
+                                                        .setName(name)
+                                                        .build(),
+                                                Optional.of(step),
+                                                copies)));
     }
 }

@@ -29,7 +29,10 @@ final class Endings {
     /** Estimate of the heap of a full page. */
     private static final int PAGE_BYTES = PAGE_OFFSETS / 4 + 160;
 
-    /** Endings by their stored numbers. FINISHED stands for a job that has become a dead letter. */
+    /**
+     * Endings by their stored numbers. FINISHED stands for a job that has expired, or has become a
+     * dead letter.
+     */
     private static final List<State> CODES =
             List.of(State.DONE, State.CANCELLED, State.DISCARDED, State.FINISHED);
 
@@ -59,6 +62,9 @@ final class Endings {
             stored.endings.forEach((number, bits) -> part.pages.put(number, (BitSet) bits.clone()));
             memory.add((long) PAGE_BYTES * part.pages.size());
             parts.put(partition, part);
+            if (part.pages.lowerKey(part.start / PAGE_OFFSETS) != null) { // after a broken write
+                clearBelowStart(partition);
+            }
         }
     }
 
@@ -138,9 +144,16 @@ final class Endings {
         }
         part.start = offset;
         changed.add(partition);
-        long last = offset / PAGE_OFFSETS;
+        clearBelowStart(partition);
+    }
+
+    private void clearBelowStart(PartitionId partition) {
+        Part part = parts.get(partition);
+        long last = part.start / PAGE_OFFSETS;
         for (long number : List.copyOf(part.pages.headMap(last, true).keySet())) {
-            part.pages.get(number).clear(0, number == last ? firstBit(offset) : 2 * PAGE_OFFSETS);
+            part.pages
+                    .get(number)
+                    .clear(0, number == last ? firstBit(part.start) : 2 * PAGE_OFFSETS);
             afterChange(partition, number);
         }
     }

@@ -303,11 +303,13 @@ final class Feeding {
      */
     private void mark(Supply supply, LogPosition from, Read.Records read, long nowMs) {
         stock(supply, from, read, nowMs);
-        if (supply.first() != null || supply.lane.offset() == from.offset()) {
+        if (supply.first() != null) {
             restart(supply);
-            supply.marksAlone = false;
             supply.stoppedAloneAt = supply.lane.offset();
         }
+        supply.marksAlone =
+                supply.lane.offset() != from.offset()
+                        && supply.lane.offset() != supply.stoppedAloneAt;
     }
 
     /** Keeps as many records as fit. A queue without any keeps one, so that it always goes on. */
@@ -396,12 +398,13 @@ final class Feeding {
 
     /** Takes the log start that the partition's leader reports. A held task may still be done. */
     void onLogStart(Lane lane, long offset) {
+        table.endings().forgetBelow(lane.partition, offset);
         table.expire(
                 lane.open.headMap(offset).values().stream()
                         .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
                         .toList());
         table.expireScheduled(lane, 0, offset);
-        table.endings().forgetBelow(lane.partition, offset);
+
         if (offset > lane.offset()) {
             table.countDeleted(lane, offset);
             lane.advance(new LogPosition(offset, OptionalInt.empty()));

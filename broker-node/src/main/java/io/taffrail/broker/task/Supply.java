@@ -52,7 +52,7 @@ final class Supply {
     /** Whether the cursor passes scheduled records although no worker is connected (Q18). */
     boolean marksAlone;
 
-    /** Offset at which that has last stopped. */
+    /** Offset of the last record that it could not pass then. */
     long stoppedAloneAt = -1;
 
     Supply(Lane lane, QueueMemory.Account memory) {

@@ -345,7 +345,9 @@ public final class TaskQueue {
                 .ifPresent(
                         lane -> {
                             inherited.beforeReset(lane);
-                            if (lane.unfinishedOffset() < position.offset()) {
+                            // Even finished offsets may have other records by now (Q12).
+                            if (!lane.isOfDeadTopic()
+                                    || lane.unfinishedOffset() < position.offset()) {
                                 table.endings().forgetBelow(partition, position.offset());
                             }
                             table.dropAll(lane);

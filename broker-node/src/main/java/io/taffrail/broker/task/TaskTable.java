@@ -334,6 +334,7 @@ final class TaskTable {
     /** Removes tasks whose records are gone, and counts them (Q12). */
     void expire(Collection<Task> tasks) {
         countExpired(tasks.size());
+        tasks.forEach(task -> endings.put(task.lane.partition, task.offset, Job.State.FINISHED));
         drop(tasks);
     }
 
@@ -341,7 +342,11 @@ final class TaskTable {
      * Counts the offsets without records that a cursor is about to pass, if jobs may have had them.
      */
     void countCompacted(Lane lane, long untilOffset) {
-        countExpired(lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow())));
+        long gone = lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow()));
+        if (gone > 0) {
+            countExpired(gone);
+            endings.forgetBelow(lane.partition, untilOffset);
+        }
     }
 
     /** Counts the unread records and the dead letters below an offset, because they are gone. */

@@ -141,6 +141,18 @@ class StagesTest {
     }
 
     @Test
+    void k15AWriterThatIsReplacedAfterItsTimeoutLearnsThat() {
+        driver.ask(
+                new StageEvent.Inquire(
+                        WRITER, NAME, new Stage.InGroup(GroupDriver.GROUP), Long.MAX_VALUE));
+        open(WriterIds.of(0, 0, 8), NAME);
+
+        Reply reply = driver.ask(new StageEvent.End(WRITER, NAME, OptionalInt.of(0), false));
+
+        assertThat(((Reply.Refused) reply).failure().metadata()).containsEntry("cause", "REPLACED");
+    }
+
+    @Test
     void k15AClosedWriterCannotAbortWhatItHasCommitted() {
         commit();
         restore();

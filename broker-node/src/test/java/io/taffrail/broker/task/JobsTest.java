@@ -2,11 +2,13 @@
 package io.taffrail.broker.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.taffrail.broker.task.Job.Action;
 import io.taffrail.broker.task.Job.State;
 import io.taffrail.broker.task.QueueDriver.Client;
 import io.taffrail.model.LogPosition;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -439,6 +441,53 @@ class JobsTest {
     }
 
     @Test
+    void aPageThatABrokenWriteHasLeftBelowTheStartIsDropped() {
+        driver = begin(false, 192 << 10);
+        driver.append(new long[4 * Endings.PAGE_OFFSETS]);
+        LongStream.range(0, 3)
+                .forEach(page -> take(Action.CANCEL, driver.topic, page * Endings.PAGE_OFFSETS));
+        driver.log.removeIf(
+                record -> record instanceof QueueRecord.OfEndings page && page.value().isEmpty());
+        driver.failOver();
+
+        assertTimeoutPreemptively(
+                Duration.ofSeconds(10),
+                () -> take(Action.CANCEL, driver.topic, 3L * Endings.PAGE_OFFSETS));
+    }
+
+    @Test
+    void aJobThatHasReplacedADoneOneIsNotDoneAfterAReset() {
+        Client worker = driver.join(1);
+        driver.append(0, 0);
+        worker.settle(DONE);
+        worker.settle(DONE);
+        worker.die();
+        driver.pass(2_000);
+        driver.topic.truncate(0);
+        driver.append(0);
+
+        driver.queue().reset(driver.topic.id, new LogPosition(1, OptionalInt.empty()));
+
+        assertThat(states(driver.topic)).containsExactly(State.FINISHED);
+    }
+
+    @Test
+    void aJobThatCompactionHasRemovedIsNotDone() {
+        driver.queue().onPolicy(true);
+        driver.append(0, 0, 0);
+        driver.topic.compactAway(0);
+        Client worker = driver.join(1);
+        worker.settle(new Outcome.Retry("busy", OptionalLong.of(1_000)));
+        worker.settle(DONE);
+        driver.topic.compactAway(1);
+
+        driver.pass(3_000);
+
+        assertThat(states(driver.topic))
+                .containsExactly(State.FINISHED, State.FINISHED, State.DONE);
+    }
+
+    @Test
     void aCancellationSaysThatAnAttemptAfterItsTimeoutStillRuns() {
         Client worker = driver.join(1);
         driver.append(0);
@@ -453,18 +502,21 @@ class JobsTest {
 
     @Test
     void withoutAWorkerManyScheduledJobsDoNotCountAsDue() {
-        schedule(Census.WINDOW + 500, HOUR_MS);
-        driver.append(0);
-        schedule(1, HOUR_MS);
+        int count = Census.WINDOW + 500;
+        for (int round = 1; round <= 2; round++) {
+            schedule(count, HOUR_MS);
+            if (round == 2) {
+                driver.append(0);
+                schedule(1, HOUR_MS);
+            }
 
-        driver.count(driver.topic);
-        driver.run();
-        driver.count(driver.topic);
-        driver.pass(1_000);
+            driver.count(driver.topic);
+            driver.pass(2_000);
 
-        assertThat(driver.queue().figures().delayed()).isEqualTo(Census.WINDOW + 500);
+            assertThat(driver.queue().figures().delayed()).isEqualTo(round * count);
+        }
         assertThat(driver.queue().hasBacklog()).isFalse();
-        assertThat(driver.join(5).offsets()).containsExactly(Census.WINDOW + 500L);
+        assertThat(driver.join(5).offsets()).containsExactly(2L * count);
     }
 
     @Test
