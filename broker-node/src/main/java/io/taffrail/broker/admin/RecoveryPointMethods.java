@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import com.google.common.collect.Lists;
 import io.grpc.Context;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.BackupTranslator;
@@ -27,7 +26,6 @@ import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
-import io.taffrail.model.access.UserChange;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
@@ -41,7 +39,6 @@ import io.taffrail.tier.bucket.StoreMarker;
 import io.taffrail.tier.store.RetryingStore;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -58,7 +55,6 @@ final class RecoveryPointMethods {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryPointMethods.class);
     private static final Duration AT_MOST = Duration.ofDays(1);
     private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(60);
-    private static final int ACCESS_BATCH = 1_000;
 
     private final ClusterView view;
     private final ActiveController controller;
@@ -361,25 +357,8 @@ final class RecoveryPointMethods {
             if (!view.image().tiers().backups().isCreating()) {
                 return List.of();
             }
-            AccessChange all = AccessTranslator.toModel(plan.index().getAccess());
-            // The operator who restores may have a user of the same name, and must not be locked
-            // out.
-            List<UserChange> users =
-                    all.users().stream()
-                            .filter(user -> view.image().access().user(user.name()).isEmpty())
-                            .toList();
-            List<AccessChange> batches = new ArrayList<>();
-            // Users come first, or an issuer's tokens with their names would have their rules (U7).
-            Lists.partition(users, ACCESS_BATCH)
-                    .forEach(part -> batches.add(AccessChange.add().withUsers(part)));
-            Lists.partition(all.added(), ACCESS_BATCH)
-                    .forEach(part -> batches.add(new AccessChange(part, List.of(), List.of())));
-            Lists.partition(all.quotas(), ACCESS_BATCH)
-                    .forEach(part -> batches.add(new AccessChange(List.of(), List.of(), part)));
-            Lists.partition(all.addedAcls(), ACCESS_BATCH)
-                    .forEach(part -> batches.add(AccessChange.ofAcls(part, List.of())));
-
-            return batches;
+            return RestoredAccess.batches(
+                    AccessTranslator.toModel(plan.index().getAccess()), view.image().access());
         }
     }
 

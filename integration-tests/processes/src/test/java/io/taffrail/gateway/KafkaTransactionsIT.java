@@ -226,7 +226,7 @@ class KafkaTransactionsIT {
 
             slow.abortTransaction();
             slow.beginTransaction();
-            slow.send(new ProducerRecord<>(name, "again"));
+            slow.send(new ProducerRecord<>(name, "again")).get();
             slow.commitTransaction();
         }
         assertThat(committed(name, 2)).containsExactly("behind", "again");

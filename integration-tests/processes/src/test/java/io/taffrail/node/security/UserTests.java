@@ -166,6 +166,13 @@ abstract class UserTests {
             assertThat(token("apply", file)).isEmpty();
             assertThat(rulesOf("u-declared:" + password)).containsExactly("write topic:u-any");
         }
+        Files.writeString(folder.resolve("secret"), "the-third-password");
+        Files.writeString(
+                Path.of(file),
+                "users: {u-declared: {passwordFile: secret, write: [u-any, u-more]}}");
+        assertThat(token("apply", file))
+                .as("a former password gets no new rule")
+                .containsSubsequence("password", "u-more");
         Files.writeString(Path.of(file), "users: {u-declared: {admin: false}}");
         assertThat(run("apply", file).err())
                 .contains("keeps the rule 'token:u-declared write topic:u-any'");
