@@ -7,6 +7,7 @@ The arguments are the brokers and the request timeout in milliseconds. Any other
 import atexit
 import itertools
 import sys
+import time
 from collections.abc import Callable
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
@@ -39,7 +40,12 @@ def patiently(step: Callable[[], object]) -> None:
 
 def send_offsets() -> None:
     positions = consumer.position(consumer.assignment())
-    producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 15)
+    began = time.monotonic()
+    try:
+        producer.send_offsets_to_transaction(positions, consumer.consumer_group_metadata(), 15)
+    finally:
+        if (seconds := time.monotonic() - began) > 5:
+            print(f"the offsets took {seconds:.0f} s", flush=True)
 
 
 def abort() -> None:
