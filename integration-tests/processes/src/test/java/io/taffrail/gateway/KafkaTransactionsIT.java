@@ -191,7 +191,8 @@ class KafkaTransactionsIT {
             plain.send(new ProducerRecord<>("kt-slow", "behind")).get();
 
             assertThat(committed("kt-slow", 1)).containsExactly("behind");
-            assertThatThrownBy(slow::commitTransaction).isInstanceOf(ProducerFencedException.class);
+            assertThatThrownBy(slow::commitTransaction)
+                    .isInstanceOf(InvalidPidMappingException.class);
             assertThatThrownBy(patient::initTransactions)
                     .hasStackTraceContaining("larger than the maximum");
         }

@@ -3,6 +3,7 @@ package io.taffrail.kafka.protocol;
 
 import io.taffrail.api.v1.Writer;
 import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,11 +41,9 @@ final class KafkaWriters {
         return switch (failure.error()) {
             case PRODUCER_FENCED -> fenced;
             case TRANSACTION_ABORTED ->
-                    switch (failure.metadata().getOrDefault("cause", "")) {
-                        case "REPLACED" -> fenced;
-                        case "IDLE" -> Errors.INVALID_PRODUCER_ID_MAPPING;
-                        default -> ofAbortedWriter(api);
-                    };
+                    "IDLE".equals(failure.metadata().get("cause"))
+                            ? Errors.INVALID_PRODUCER_ID_MAPPING
+                            : isAbortedAlone(failure) ? ofAbortedWriter(api) : fenced;
             case UNKNOWN_PRODUCER -> Errors.INVALID_PRODUCER_ID_MAPPING;
             case ACCESS_DENIED -> denial(failure.metadata().getOrDefault("permission", ""));
             case BAD_CREDENTIALS -> Errors.COORDINATOR_NOT_AVAILABLE;
@@ -65,6 +64,12 @@ final class KafkaWriters {
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                             : Errors.UNKNOWN_SERVER_ERROR;
         };
+    }
+
+    /** Returns whether a writer was closed although no other has replaced it. */
+    static boolean isAbortedAlone(LogFailure failure) {
+        return failure.error() == LogError.TRANSACTION_ABORTED
+                && !"REPLACED".equals(failure.metadata().get("cause"));
     }
 
     /**

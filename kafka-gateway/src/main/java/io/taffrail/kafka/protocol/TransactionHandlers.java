@@ -332,6 +332,14 @@ final class TransactionHandlers {
                                             request.transactionalId(),
                                             ApiKeys.END_TXN,
                                             call);
+                            // Spring has just added its offsets, and would skip their input at
+                            // "fenced".
+                            // Flink gives up a commit only at "fenced", on a new connection (K15).
+                            if (request.committed()
+                                    && end.hasNumber()
+                                    && KafkaWriters.isAbortedAlone(failure)) {
+                                return Errors.INVALID_PRODUCER_ID_MAPPING;
+                            }
                             // Flink logs this one and goes on, so an old savepoint still starts.
                             return failure.error() == LogError.UNKNOWN_PRODUCER
                                     ? Errors.UNKNOWN_PRODUCER_ID
