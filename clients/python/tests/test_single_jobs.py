@@ -35,7 +35,8 @@ class SingleJobsTest(ConsumerCase):
         client.work(queue, look, stop=stop)
         self.assertEqual(b"later", seen[0][0])
         self.assertTrue(seen[0][1].endswith(f":{os.getpid()}"))
-        self.assertEqual("done", client.describe_task(queue, job).state)
+        ended = client.describe_task(queue, job)
+        self.assertEqual(("done", None), (ended.state, ended.attempts))
 
     def test_a_job_of_a_transaction_is_found_by_its_key(self):
         with self.judge.transactional_producer(self.topic + "-tx").transaction() as tx:

@@ -29,13 +29,14 @@ class TaskDescription:
         name: Text such as "emails/0/42", which the other calls take.
         state: A `State`, or "done", "cancelled", "discarded", "finished" (in an unknown way),
             "finished_or_dead" or "absent".
+        attempts: None once it has ended, because the queue does not keep that number.
         due: Time for which it waits.
         letter: Name of its dead letter, if it is one or was redriven from one.
     """
 
     name: str
     state: str
-    attempts: int
+    attempts: int | None
     due: datetime | None
     last_error: str
     worker: str
@@ -70,7 +71,7 @@ def _description(job: wire.TaskDescription) -> TaskDescription:
     return TaskDescription(
         name=_text(job.name),
         state=_state(job.state),
-        attempts=job.attempts,
+        attempts=job.attempts if _state(job.state) in get_args(State) else None,
         due=datetime.fromtimestamp(job.due_time_ms / 1000, UTC) if waits else None,
         last_error=job.last_error,
         worker=job.worker,

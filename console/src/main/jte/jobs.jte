@@ -12,19 +12,19 @@
 @param String state
 @param List<TaskDescription> jobs
 @param boolean hasMore
-!{String id = queue.queue();}
-@template.part.layout(frame = frame, title = "Jobs of " + id, content = @`
+!{String id = queue.queue(); String key = query.raw("key");}
+<%-- A search by key reads the whole topic, so its page does not refresh itself. --%>
+@template.part.layout(frame = frame, title = "Jobs of " + id, live = key.isEmpty(), content = @`
   <div class="title"><h1><a class="up" href="${link("/queue", "queue", id)}">${id}</a>Jobs</h1></div>
   <form class="toolbar" action="./queue/job" role="search">
     <input type="hidden" name="queue" value="${id}">
     <label class="grow">Job, in any state<input name="job" required spellcheck="false" autocomplete="off" placeholder="${queue.settings().topic()}/0/42"></label>
     <button>Show</button>
   </form>
-  <form class="toolbar" action="./records" role="search" aria-label="Search by key">
-    <input type="hidden" name="topic" value="${queue.settings().topic()}">
-    <input type="hidden" name="in" value="key">
-    <label class="grow">Or its key<input type="search" name="q" required maxlength="200" spellcheck="false" autocomplete="off"></label>
-    <button>Search records</button>
+  <form class="toolbar" action="./queue/jobs" role="search" aria-label="Search by key">
+    <input type="hidden" name="queue" value="${id}">
+    <label class="grow">Or its key<input type="search" name="key" value="${key}" required maxlength="200" spellcheck="false" autocomplete="off"></label>
+    <button>Find</button>
   </form>
   <div id="pause" hx-swap-oob="true">@template.part.queuePause(queue = queue)</div>
   <nav class="tabs" aria-label="States">
@@ -41,13 +41,13 @@
           <tr>
             <th scope="row"><a href="${link("/queue/job", "queue", id, "job", job.letter().orElse(job.name()))}">${job.name().toString()}</a></th>
             <td>@template.part.jobState(state = job.state())</td>
-            <td class="num">${count(job.attempts())}</td>
+            <td class="num">${TaskState.unfinished().contains(job.state()) ? count(job.attempts()) : UNKNOWN}</td>
             <td>${job.due().map(due -> time(due)).orElse(UNKNOWN)}</td>
             <td>${job.worker().isEmpty() ? UNKNOWN : name(job.worker())}</td>
             <td class="wrap">${name(job.lastError())}</td>
           </tr>
         @else
-          <tr><td class="empty" colspan="6">${state.equals("all") ? "All jobs are finished." : "No job is " + state + "."}</td></tr>
+          <tr><td class="empty" colspan="6">${!key.isEmpty() ? "No job has this key." : state.equals("all") ? "All jobs are finished." : "No job is " + state + "."}</td></tr>
         @endfor
         @if(hasMore)<tr><td class="empty" colspan="6">These are the first ${count(jobs.size())}. <code>taffrail queue tasks</code> lists more.</td></tr>@endif
       </tbody>

@@ -152,9 +152,7 @@ final class JobSearch {
 
     private CompletableFuture<Found> find(Named job) {
         List<JobStep> copies = new ArrayList<>(letters.copiesOf(job.name, job.record.timeMs));
-        if (!finishedLetters.isCutShort()) {
-            copies.addAll(finishedLetters.copiesOf(job.name, job.record.timeMs));
-        }
+        copies.addAll(finishedLetters.copiesOf(job.name, job.record.timeMs));
         return queue.take(copies, true).thenCompose(states -> choose(job, copies, states));
     }
 

@@ -73,7 +73,7 @@ final class KeySearch {
         if (from.isEmpty() || names.size() == size || readBytes >= RemoteQueue.SEARCHED_BYTES) {
             return completedFuture(new Matches(names, from));
         }
-        return queue.read(from.get(), RECORDS_IN_A_READ)
+        return queue.readToTheEnd(from.get(), RECORDS_IN_A_READ)
                 .thenCompose(read -> take(from.get(), read))
                 .thenCompose(this::search);
     }

@@ -169,14 +169,22 @@ record RemoteQueue(
                 .setPartition(from.getPartition());
     }
 
-    /** Reads one record, if asked also one that an open transaction holds back. */
-    CompletableFuture<Optional<ConsumedRecord>> recordAt(JobPlace place, boolean seesUncommitted) {
-        return read(place, 1)
+    /** Like {@link #read}, but goes on behind an open transaction, also with its records. */
+    CompletableFuture<ReadResponse> readToTheEnd(JobPlace from, int maxRecords) {
+        return read(from, maxRecords)
                 .thenCompose(
                         found ->
-                                seesUncommitted && found.getNext().getOffset() == place.getOffset()
-                                        ? read(place, 1, Isolation.ISOLATION_READ_UNCOMMITTED)
-                                        : completedFuture(found))
+                                found.getNext().getOffset() == from.getOffset()
+                                        ? read(
+                                                from,
+                                                maxRecords,
+                                                Isolation.ISOLATION_READ_UNCOMMITTED)
+                                        : completedFuture(found));
+    }
+
+    /** Reads one record, if asked also one that an open transaction holds back. */
+    CompletableFuture<Optional<ConsumedRecord>> recordAt(JobPlace place, boolean seesUncommitted) {
+        return (seesUncommitted ? readToTheEnd(place, 1) : read(place, 1))
                 .thenApply(
                         found ->
                                 found.getRecordsList().stream()

@@ -36,6 +36,11 @@ final class Settlements {
         }
         Task task = lane.open.get(id.offset());
         if (task == null) {
+            if (wasLost
+                    && outcome instanceof Outcome.Done
+                    && table.endings().of(lane.partition, id.offset()) == Job.State.CANCELLED) {
+                table.endings().put(lane.partition, id.offset(), Job.State.DONE);
+            }
             return wasLost ? lost("the task has ended without this attempt") : Optional.empty();
         }
         boolean isOfCaller =

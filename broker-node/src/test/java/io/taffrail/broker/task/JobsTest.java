@@ -549,4 +549,18 @@ class JobsTest {
                 .containsExactly(0L, 201L, 402L);
         assertThat(queue.takeReads(driver.now(), 100)).hasSize(TaskReads.MAX_AT_ONCE - 3);
     }
+
+    @Test
+    void aJobThatSucceedsDespiteItsCancellationIsDone() {
+        Client worker = driver.join(2);
+        driver.append(0, 0);
+        take(Action.CANCEL, driver.topic, 0);
+        take(Action.CANCEL, driver.topic, 1);
+
+        worker.settle(DONE);
+        worker.settle(new Outcome.Retry("interrupted", OptionalLong.empty()));
+        driver.failOver();
+
+        assertThat(states(driver.topic)).containsExactly(State.DONE, State.CANCELLED);
+    }
 }

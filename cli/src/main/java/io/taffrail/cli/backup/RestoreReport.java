@@ -49,6 +49,8 @@ record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Pla
                                     Plural.of(plan.users(), "user"),
                                     Plural.of(plan.rules(), "rule")));
             err.println(
+                    "Later offsets are used again, so offsets and names of jobs that programs have stored since then will mean other records.");
+            err.println(
                     request.takeOver()
                             ? "This cluster takes over from the cluster %s."
                                     .formatted(point.clusterId())

@@ -143,7 +143,10 @@ final class TasksCommand implements Callable<Integer> {
             throw new ParameterException(
                     spec.commandLine(), "--key excludes JOB, --state and --limit");
         }
-        write(connection.ask(admin -> admin.tasks().find(queue, key.getBytes(UTF_8))));
+        write(
+                connection.ask(
+                        admin ->
+                                admin.tasks().find(queue, key.getBytes(UTF_8), Integer.MAX_VALUE)));
         return ExitCode.OK;
     }
 
@@ -159,7 +162,7 @@ final class TasksCommand implements Callable<Integer> {
             table.row(
                     job.name(),
                     QueueTables.word(job.state()),
-                    job.attempts(),
+                    TaskState.unfinished().contains(job.state()) ? job.attempts() : "",
                     job.due().map(due -> due.truncatedTo(ChronoUnit.SECONDS).toString()).orElse(""),
                     job.worker(),
                     job.letter().map(TaskName::toString).orElse(""),

@@ -22,8 +22,11 @@ import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
+import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -180,6 +183,17 @@ public final class Monitor {
     public Reading<List<TaskDescription>> jobs(String queue, Set<TaskState> states, int limit) {
         return reading(
                 "jobs", List.of(queue, states, limit), () -> admin.listTasks(queue, states, limit));
+    }
+
+    public Reading<List<TaskDescription>> jobsWithKey(String queue, String key, int limit) {
+        return reading(
+                "jobs with key",
+                List.of(queue, key, limit),
+                () ->
+                        RemoteAdmin.of(admin)
+                                .tasks()
+                                .find(queue, key.getBytes(StandardCharsets.UTF_8), limit)
+                                .thenApply(Reply::values));
     }
 
     public Reading<TaskDescription> job(String queue, TaskName name) {

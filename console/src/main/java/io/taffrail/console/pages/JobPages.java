@@ -30,14 +30,19 @@ final class JobPages {
                 state.equals("all")
                         ? Set.of()
                         : Set.of(TaskState.valueOf(state.toUpperCase(Locale.ROOT)));
+        String key = visit.query().raw("key");
         List<TaskDescription> jobs =
-                visit.need(visit.monitor().jobs(queue, states, ROWS + 1), Visit.USUAL);
+                visit.need(
+                        key.isEmpty()
+                                ? visit.monitor().jobs(queue, states, ROWS + 1)
+                                : visit.monitor().jobsWithKey(queue, key, ROWS + 1),
+                        Visit.USUAL);
         visit.render(
                 "jobs",
                 "queue",
                 visit.need(visit.monitor().queue(queue), Visit.USUAL),
                 "state",
-                state,
+                key.isEmpty() ? state : "",
                 "jobs",
                 jobs.subList(0, Math.min(ROWS, jobs.size())),
                 "hasMore",

@@ -369,10 +369,12 @@ class ConsoleIT {
         }
 
         page.navigate("/queue/jobs?queue=chores");
+        page.getByLabel("Or its key").fill("order-1");
+        click(AriaRole.BUTTON, "Find");
+        expect(page.locator("#jobs")).containsText("No job has this key");
         page.getByLabel("Or its key").fill("order-17");
-        click(AriaRole.BUTTON, "Search records");
-        page.locator("summary.record-line").click();
-        click(AriaRole.LINK, "Job in queue chores");
+        click(AriaRole.BUTTON, "Find");
+        click(AriaRole.LINK, job.toString());
         expect(page.locator("#job")).containsText("unread");
         page.waitForLoadState();
         click(AriaRole.BUTTON, "Cancel job");

@@ -442,7 +442,7 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key) {
-        return tasks.find(queue, key).thenApply(Reply::values);
+        return tasks.find(queue, key, Integer.MAX_VALUE).thenApply(Reply::values);
     }
 
     @Override

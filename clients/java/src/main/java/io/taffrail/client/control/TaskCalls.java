@@ -65,10 +65,11 @@ public final class TaskCalls {
     }
 
     /** Finds the jobs with a key, in any state. */
-    public CompletableFuture<List<Reply<TaskDescription>>> find(String queue, byte[] key) {
+    public CompletableFuture<List<Reply<TaskDescription>>> find(
+            String queue, byte[] key, int limit) {
         return listFrom(
                 ListTasksRequest.newBuilder().setQueue(queue).setKey(ByteString.copyFrom(key)),
-                Integer.MAX_VALUE,
+                limit,
                 new ArrayList<>());
     }
 

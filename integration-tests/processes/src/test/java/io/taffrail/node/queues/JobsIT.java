@@ -209,8 +209,12 @@ class JobsIT {
                             !await(admin.listTransactions(name + "-writer"))
                                     .transactions()
                                     .isEmpty());
-            TaskName job = send(record("cancelled"));
+            TaskName job = send(ProducerRecord.of(name, "behind", "cancelled").withPartition(0));
+            assertThat(await(admin.findTasks(name, "behind".getBytes(UTF_8))))
+                    .extracting(TaskDescription::name)
+                    .containsExactly(job);
             assertThat(await(admin.cancelTask(name, job)).changed()).isTrue();
+            assertThat(queue("tasks", job).out()).contains("cancelled").doesNotContain(" 0");
             open.commit();
             send(record("kept"));
 
