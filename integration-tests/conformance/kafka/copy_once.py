@@ -10,7 +10,7 @@ import sys
 import time
 from collections.abc import Callable
 
-from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaException, Producer
+from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, KafkaException, Producer
 
 COMMON = {"bootstrap.servers": sys.argv[1], "socket.timeout.ms": int(sys.argv[2])}
 
@@ -34,7 +34,8 @@ def patiently(step: Callable[[], object]) -> None:
             step()
             return
         except KafkaException as failure:
-            if not failure.args[0].retriable():
+            error = failure.args[0]
+            if not error.retriable() and error.code() != KafkaError._TIMED_OUT:
                 raise
 
 
@@ -48,19 +49,26 @@ def send_offsets() -> None:
             print(f"the offsets took {seconds:.0f} s", flush=True)
 
 
-def abort() -> None:
-    patiently(producer.abort_transaction)
+def rewind() -> None:
     for position in consumer.committed(consumer.assignment()):
         if position.offset < 0:
             position.offset = OFFSET_BEGINNING
         consumer.seek(position)
 
 
+def abort() -> None:
+    patiently(producer.abort_transaction)
+    patiently(rewind)
+
+
 patiently(producer.init_transactions)
 consumer.subscribe(["in"])
 atexit.register(consumer.close)
 for number in itertools.count():
-    messages = [each for each in consumer.consume(100, 0.1) if each.error() is None]
+    received = consumer.consume(100, 0.1)
+    if fatal := [each.error() for each in received if each.error() and each.error().fatal()]:
+        raise KafkaException(fatal[0])
+    messages = [each for each in received if each.error() is None]
     if not messages:
         continue
     producer.begin_transaction()
