@@ -480,10 +480,11 @@ public interface Admin {
     }
 
     /**
-     * Finds the jobs of a work queue that have a key, in any state. A broker reads the whole topic
-     * for that.
+     * Finds the first jobs of a work queue that have a key, in any state. A broker reads the whole
+     * topic for that.
      */
-    default CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key) {
+    default CompletableFuture<List<TaskDescription>> findTasks(
+            String queue, byte[] key, int limit) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 

@@ -22,8 +22,6 @@ import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
-import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
 import java.nio.charset.StandardCharsets;
@@ -189,11 +187,7 @@ public final class Monitor {
         return reading(
                 "jobs with key",
                 List.of(queue, key, limit),
-                () ->
-                        RemoteAdmin.of(admin)
-                                .tasks()
-                                .find(queue, key.getBytes(StandardCharsets.UTF_8), limit)
-                                .thenApply(Reply::values));
+                () -> admin.findTasks(queue, key.getBytes(StandardCharsets.UTF_8), limit));
     }
 
     public Reading<TaskDescription> job(String queue, TaskName name) {

@@ -441,8 +441,8 @@ public final class RemoteAdmin implements Admin {
     }
 
     @Override
-    public CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key) {
-        return tasks.find(queue, key, Integer.MAX_VALUE).thenApply(Reply::values);
+    public CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key, int limit) {
+        return tasks.find(queue, key, limit).thenApply(Reply::values);
     }
 
     @Override

@@ -67,6 +67,10 @@ public final class TaskCalls {
     /** Finds the jobs with a key, in any state. */
     public CompletableFuture<List<Reply<TaskDescription>>> find(
             String queue, byte[] key, int limit) {
+        if (limit < 1) {
+            return CompletableFuture.failedFuture(
+                    new IllegalArgumentException("limit must be at least 1"));
+        }
         return listFrom(
                 ListTasksRequest.newBuilder().setQueue(queue).setKey(ByteString.copyFrom(key)),
                 limit,

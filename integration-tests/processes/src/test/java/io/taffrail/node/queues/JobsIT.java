@@ -210,7 +210,7 @@ class JobsIT {
                                     .transactions()
                                     .isEmpty());
             TaskName job = send(ProducerRecord.of(name, "behind", "cancelled").withPartition(0));
-            assertThat(await(admin.findTasks(name, "behind".getBytes(UTF_8))))
+            assertThat(await(admin.findTasks(name, "behind".getBytes(UTF_8), 500)))
                     .extracting(TaskDescription::name)
                     .containsExactly(job);
             assertThat(await(admin.cancelTask(name, job)).changed()).isTrue();
@@ -319,20 +319,20 @@ class JobsIT {
         }
         await(admin.cancelTask(name, jobs.get(1)));
 
-        List<TaskDescription> found = await(admin.findTasks(name, "ada".getBytes(UTF_8)));
+        List<TaskDescription> found = await(admin.findTasks(name, "ada".getBytes(UTF_8), 500));
 
         assertThat(found).extracting(TaskDescription::name).containsExactlyElementsOf(jobs);
         assertThat(found)
                 .extracting(TaskDescription::state)
                 .startsWith(TaskState.DEAD, TaskState.CANCELLED, TaskState.UNREAD);
-        assertThat(await(admin.findTasks(name, new byte[0]))).isEmpty();
+        assertThat(await(admin.findTasks(name, new byte[0], 500))).isEmpty();
         assertThat(queue("tasks", name + "-0@0").out()).contains(" dead ");
 
         new Taffrail(folder, process.api())
                 .runHere("topic", "trim", name, "--partition", "0", "--before", "1")
                 .requireDone();
 
-        assertThat(await(admin.findTasks(name, "ada".getBytes(UTF_8))))
+        assertThat(await(admin.findTasks(name, "ada".getBytes(UTF_8), 500)))
                 .hasSameSizeAs(jobs)
                 .last()
                 .extracting(TaskDescription::state)
