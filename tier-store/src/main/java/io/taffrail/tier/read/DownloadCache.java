@@ -34,6 +34,9 @@ final class DownloadCache<V> {
     /** Time without use after which even a read ahead may replace a value. */
     private static final long ABANDONED_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** Time without use after which the next download frees a value, although there is room. */
+    private static final long IDLE_NANOS = Duration.ofMinutes(1).toNanos();
+
     /** Range of an object. */
     record Key(ObjectKey object, long position) {}
 
@@ -214,7 +217,21 @@ final class DownloadCache<V> {
         return usedBytes <= limit;
     }
 
+    /** Keeps a slow reader from filling the cache with records that are long deleted. */
+    private void dropIdle() {
+        long now = clock.nanoTime();
+        for (Iterator<Entry> each = admitted.values().iterator(); each.hasNext(); ) {
+            Entry oldest = each.next();
+            if (oldest.value == null || now - oldest.usedNanos <= IDLE_NANOS) {
+                return;
+            }
+            each.remove();
+            usedBytes -= oldest.bytes;
+        }
+    }
+
     private void admit(Entry entry) {
+        dropIdle();
         admitted.put(entry.key, entry);
         usedBytes += entry.bytes;
     }

@@ -203,4 +203,14 @@ class DownloadCacheTest {
 
         assertThat(again).isCompletedWithValue(0);
     }
+
+    @Test
+    void aSlowReaderKeepsOnlyTheValuesOfItsLastMinute() {
+        for (int number = 0; number < 10; number++) {
+            var unused = read(number, BYTES);
+            scheduler.runFor(Duration.ofSeconds(40));
+        }
+
+        assertThat(cache.usedBytes()).isEqualTo(2 * BYTES);
+    }
 }
