@@ -3,7 +3,10 @@ package io.taffrail.broker.queue;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.primitives.Bytes;
 import com.google.common.primitives.ImmutableLongArray;
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.internal.v1.StoredCursor;
@@ -101,46 +104,35 @@ final class QueueRecords {
     private static byte[] key(QueueRecord record) {
         byte[] name = record.queue().getBytes(UTF_8);
         if (record instanceof QueueRecord.OfCursor cursor) {
-            return key(CURSOR, cursor.partition(), name.length).put(name).array();
+            return key(CURSOR, cursor.partition(), name);
         }
         if (record instanceof QueueRecord.OfPage page) {
-            return key(TASKS, page.partition(), Integer.BYTES + name.length)
-                    .putInt(page.number())
-                    .put(name)
-                    .array();
+            return key(TASKS, page.partition(), Ints.toByteArray(page.number()), name);
         }
         if (record instanceof QueueRecord.OfRange range) {
-            return key(RANGE, range.partition(), Integer.BYTES + name.length)
-                    .putInt(range.number())
-                    .put(name)
-                    .array();
+            return key(RANGE, range.partition(), Ints.toByteArray(range.number()), name);
         }
         if (record instanceof QueueRecord.OfLastDue last) {
-            return key(LAST_DUE, last.partition(), name.length).put(name).array();
+            return key(LAST_DUE, last.partition(), name);
         }
         if (record instanceof QueueRecord.OfSkip skip) {
-            return key(SKIP, skip.partition(), Long.BYTES + name.length)
-                    .putLong(skip.offset())
-                    .put(name)
-                    .array();
+            return key(SKIP, skip.partition(), Longs.toByteArray(skip.offset()), name);
         }
         if (record instanceof QueueRecord.OfHistoryStart start) {
-            return key(HISTORY_START, start.partition(), name.length).put(name).array();
+            return key(HISTORY_START, start.partition(), name);
         }
         if (record instanceof QueueRecord.OfEndings page) {
-            return key(ENDINGS, page.partition(), Long.BYTES + name.length)
-                    .putLong(page.number())
-                    .put(name)
-                    .array();
+            return key(ENDINGS, page.partition(), Longs.toByteArray(page.number()), name);
         }
         return ByteBuffer.allocate(1 + name.length).put(QUEUE).put(name).array();
     }
 
-    private static ByteBuffer key(byte kind, PartitionId partition, int furtherBytes) {
+    private static byte[] key(byte kind, PartitionId partition, byte[]... further) {
+        byte[] rest = Bytes.concat(further);
         ByteBuffer key =
-                ByteBuffer.allocate(1 + TopicId.BYTES + Integer.BYTES + furtherBytes).put(kind);
+                ByteBuffer.allocate(1 + TopicId.BYTES + Integer.BYTES + rest.length).put(kind);
         partition.topicId().writeTo(key);
-        return key.putInt(partition.partition());
+        return key.putInt(partition.partition()).put(rest).array();
     }
 
     private static Optional<com.google.protobuf.Message> value(

@@ -203,12 +203,7 @@ class JobsIT {
                 WorkCall worker = work(5)) {
             String large = "x".repeat(100_000); // a small one would wait in the client
             open.send(record(large));
-            Deadline.await(
-                    "the transaction is open",
-                    () ->
-                            !await(admin.listTransactions(name + "-writer"))
-                                    .transactions()
-                                    .isEmpty());
+            awaitOpenTransaction();
             TaskName job = send(ProducerRecord.of(name, "behind", "cancelled").withPartition(0));
             assertThat(await(admin.findTasks(name, "behind".getBytes(UTF_8), 500)))
                     .extracting(TaskDescription::name)
@@ -255,12 +250,7 @@ class JobsIT {
                                 name + "-writer", TransactionSettings.defaults());
                 WorkCall worker = work(1)) {
             aborted.send(record("x".repeat(100_000)));
-            Deadline.await(
-                    "the transaction is open",
-                    () ->
-                            !await(admin.listTransactions(name + "-writer"))
-                                    .transactions()
-                                    .isEmpty());
+            awaitOpenTransaction();
             aborted.abort();
             TaskName job = send(record("done"));
             settle(SettleRequest.newBuilder().addDone(worker.next().getId()));
@@ -269,6 +259,12 @@ class JobsIT {
             assertThat(describe(new TaskName(job.partition(), 0)).state())
                     .isEqualTo(TaskState.FINISHED);
         }
+    }
+
+    private void awaitOpenTransaction() throws Exception {
+        Deadline.await(
+                "the transaction is open",
+                () -> !await(admin.listTransactions(name + "-writer")).transactions().isEmpty());
     }
 
     private ProducerRecord letter(String partition) {
