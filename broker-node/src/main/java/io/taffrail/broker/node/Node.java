@@ -193,6 +193,7 @@ public final class Node implements AutoCloseable {
                                 .toList(),
                         this::image,
                         directory::clusterId,
+                        config.tier().backups().interval().isPresent(),
                         clock,
                         registry,
                         config.limits().memory());

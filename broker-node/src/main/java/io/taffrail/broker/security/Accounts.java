@@ -4,7 +4,10 @@ package io.taffrail.broker.security;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Rights;
@@ -23,6 +26,7 @@ final class Accounts {
 
     private final SecurityConfig config;
     private final Supplier<MetadataImage> metadata;
+    private final AwaitedRestore restore;
     private final Clock clock;
     private final QuotaDelays delays;
     private final Cache<String, Account> accounts;
@@ -33,9 +37,11 @@ final class Accounts {
     Accounts(
             SecurityConfig config,
             Supplier<MetadataImage> metadata,
+            AwaitedRestore restore,
             Clock clock,
             MeterRegistry registry,
             long cacheBytes) {
+        this.restore = restore;
         this.config = config;
         this.metadata = metadata;
         this.clock = clock;
@@ -74,13 +80,22 @@ final class Accounts {
     }
 
     /**
-     * Returns whether the rights of the caller are known. A node that has just started has not read
-     * the rules yet, nor the users, one of which may have the name of this caller's token (U7).
+     * Returns why the rights of the caller are not known yet. A node that has just started has not
+     * read the rules yet, nor the users, one of which may have the name of this caller's token
+     * (U7).
      */
-    boolean knows(Caller caller, boolean makesChange) {
-        return !image().brokers().isEmpty()
-                || (isPrivileged(caller)
-                        && !(makesChange && caller.principal().startsWith(NamePattern.TOKEN)));
+    Optional<LogFailure> doubtAbout(Caller caller, boolean makesChange, boolean needsRights) {
+        MetadataImage image = image();
+        if (!NoMetadata.isIn(image)) {
+            return restore.ofRules(image).filter(any -> needsRights && !isPrivileged(caller));
+        }
+        return isPrivileged(caller)
+                        && !(makesChange && caller.principal().startsWith(NamePattern.TOKEN))
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                LogError.LEADER_UNKNOWN,
+                                "this node has just started, and has not read the access rules yet"));
     }
 
     private boolean isPrivileged(Caller caller) {

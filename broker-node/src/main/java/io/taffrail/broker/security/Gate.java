@@ -184,19 +184,19 @@ final class Gate implements ApiSecurity {
             Function<ServerCall<Q, R>, ServerCall.Listener<Q>> handler) {
         Optional<MethodAccess> access = MethodTable.of(nameOf(call));
         boolean isNode = accounts.isNode(caller);
+        Optional<LogFailure> doubt =
+                accounts.doubtAbout(
+                        caller,
+                        access.flatMap(known -> known.change()).isPresent(),
+                        !MethodTable.isForAnyIdentity(call.getMethodDescriptor()));
         if (access.isEmpty() || (access.get().nodesOnly() && !isNode)) {
             refuse(
                     call,
                     caller.principal(),
                     LogFailure.of(LogError.ACCESS_DENIED, nameOf(call) + " is not open to clients")
                             .with("principal", caller.principal()));
-        } else if (!accounts.knows(caller, access.get().change().isPresent())) {
-            CallEnd.with(
-                    call,
-                    StatusTranslator.toException(
-                            LogFailure.of(
-                                    LogError.LEADER_UNKNOWN,
-                                    "this node has just started, and has not read the access rules yet")));
+        } else if (doubt.isPresent()) {
+            CallEnd.with(call, StatusTranslator.toException(doubt.get()));
         } else if (isNode && access.get().change().isEmpty()) {
             if (!caller.equals(Caller.PLAINTEXT)) {
                 call.getAttributes().get(ClientMemory.KEY).stopCounting();

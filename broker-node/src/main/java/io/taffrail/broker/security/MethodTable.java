@@ -475,4 +475,14 @@ final class MethodTable {
     private static Stream<MethodDescriptor<?, ?>> methodsOf(ServiceDescriptor... services) {
         return Stream.of(services).flatMap(service -> service.getMethods().stream());
     }
+
+    /**
+     * Returns whether no rule affects a method's answer: health, reflection, and the caller's own
+     * name.
+     */
+    static boolean isForAnyIdentity(MethodDescriptor<?, ?> method) {
+        return method.getFullMethodName().startsWith("grpc.")
+                || method.getFullMethodName()
+                        .equals(AdminServiceGrpc.getDescribeCallerMethod().getFullMethodName());
+    }
 }

@@ -82,6 +82,7 @@ public final class NodeSecurity implements AutoCloseable {
             List<String> kafkaHosts,
             Supplier<MetadataImage> metadata,
             Supplier<Optional<String>> clusterId,
+            boolean takesBackups,
             Clock clock,
             MeterRegistry registry,
             MemoryPlan memory)
@@ -92,8 +93,9 @@ public final class NodeSecurity implements AutoCloseable {
         this.clock = clock;
         tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
         certificates = new ClientCertificates(config, () -> tls.get().authorities(), clock);
+        AwaitedRestore restore = new AwaitedRestore(takesBackups);
         Passwords passwords =
-                new Passwords(metadata, clusterId, clock, memory.securityCacheBytes());
+                new Passwords(metadata, clusterId, restore, clock, memory.securityCacheBytes());
         authenticator =
                 new Authenticator(
                         config,
@@ -102,7 +104,9 @@ public final class NodeSecurity implements AutoCloseable {
                         () -> metadata.get().access(),
                         clock,
                         memory);
-        accounts = new Accounts(config, metadata, clock, registry, memory.securityCacheBytes());
+        accounts =
+                new Accounts(
+                        config, metadata, restore, clock, registry, memory.securityCacheBytes());
         audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
         expiring = new ExpiringCertificates(clock);

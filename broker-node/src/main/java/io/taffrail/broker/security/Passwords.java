@@ -11,6 +11,7 @@ import com.google.common.hash.Hashing;
 import com.ongres.scram.common.ScramFunctions;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.Clock;
+import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.Mechanism;
@@ -38,6 +39,7 @@ final class Passwords implements AutoCloseable {
 
     private final Supplier<MetadataImage> metadata;
     private final Supplier<Optional<String>> clusterId;
+    private final AwaitedRestore restore;
     private final Guesses guesses;
     private final SecureRandom random = new SecureRandom();
     private final HashFunction digest =
@@ -48,8 +50,10 @@ final class Passwords implements AutoCloseable {
     Passwords(
             Supplier<MetadataImage> metadata,
             Supplier<Optional<String>> clusterId,
+            AwaitedRestore restore,
             Clock clock,
             long cacheBytes) {
+        this.restore = restore;
         this.metadata = metadata;
         this.clusterId = clusterId;
 
@@ -73,6 +77,10 @@ final class Passwords implements AutoCloseable {
         MetadataImage image = metadata.get();
         if (NoMetadata.isIn(image) || clusterId.get().isEmpty()) {
             throw new RefusedException(NoMetadata.failure());
+        }
+        Optional<LogFailure> early = restore.ofUsers(image);
+        if (early.isPresent()) {
+            throw new RefusedException(early.get());
         }
         return image.access();
     }

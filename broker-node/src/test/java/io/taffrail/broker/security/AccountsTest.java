@@ -35,6 +35,7 @@ class AccountsTest {
                 new Accounts(
                         config,
                         () -> MetadataImage.EMPTY,
+                        new AwaitedRestore(false),
                         new SimulatedClock(),
                         new SimpleMeterRegistry(),
                         CACHE_BYTES);

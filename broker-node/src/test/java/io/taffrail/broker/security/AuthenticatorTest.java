@@ -111,7 +111,12 @@ class AuthenticatorTest {
                         false,
                         Optional.empty()),
                 null,
-                new Passwords(() -> MetadataImage.EMPTY, Optional::empty, clock, 1 << 20),
+                new Passwords(
+                        () -> MetadataImage.EMPTY,
+                        Optional::empty,
+                        new AwaitedRestore(false),
+                        clock,
+                        1 << 20),
                 () -> AccessPolicy.EMPTY,
                 clock,
                 MemoryPlan.ofThisProcess());

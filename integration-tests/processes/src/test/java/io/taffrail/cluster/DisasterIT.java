@@ -97,7 +97,7 @@ class DisasterIT {
         }
         assertThat(rehearse(store)).as("transfers in the rehearsal").isGreaterThanOrEqualTo(safe);
 
-        restore();
+        restore(survivors);
 
         Map<String, Integer> present = requireOneInstant();
         assertThat(present.values()).allMatch(count -> count >= safe);
@@ -290,7 +290,7 @@ class DisasterIT {
     }
 
     /** Gives the one command while the store throttles. */
-    private void restore() throws Exception {
+    private void restore(Survivors survivors) throws Exception {
         for (ClusterNode node : cluster.nodes()) {
             node.loseDisk();
             node.launch();
@@ -298,6 +298,7 @@ class DisasterIT {
         for (ClusterNode node : cluster.nodes()) {
             node.awaitReady();
         }
+        survivors.awaitAttempts();
         relay.slowDown(true);
         long before = relay.requests();
         Operator.Command restore = operate("cluster", "restore", "--take-over", "--yes");

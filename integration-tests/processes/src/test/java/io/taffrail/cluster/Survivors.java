@@ -4,6 +4,7 @@ package io.taffrail.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.workload.Deadline;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -50,6 +51,26 @@ final class Survivors implements AutoCloseable {
         transactional.beginTransaction();
         transactional.send(record(number)).get();
         transactional.commitTransaction();
+    }
+
+    /**
+     * Waits until both have tried each node of the empty cluster, whose answer they must not take
+     * for final.
+     */
+    void awaitAttempts() throws Exception {
+        for (KafkaProducer<String, String> producer : List.of(idempotent, transactional)) {
+            double before = total(producer, "connection-close-total");
+            Deadline.await(
+                    "the producer connects again",
+                    () -> total(producer, "connection-close-total") >= before + 3);
+        }
+    }
+
+    private static double total(KafkaProducer<String, String> producer, String metric) {
+        return producer.metrics().entrySet().stream()
+                .filter(each -> each.getKey().name().equals(metric))
+                .mapToDouble(each -> (Double) each.getValue().metricValue())
+                .sum();
     }
 
     /** Checks that both go on after the restore, and that what is acknowledged then is stored. */

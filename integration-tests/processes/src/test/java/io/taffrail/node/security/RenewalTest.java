@@ -82,6 +82,7 @@ class RenewalTest {
                         List.of(),
                         () -> MetadataImage.EMPTY,
                         Optional::empty,
+                        false,
                         clock,
                         new SimpleMeterRegistry(),
                         MemoryPlan.ofThisProcess());

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.security;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.tier.Backups;
+import java.util.Optional;
+
+/**
+ * Decision on whether an empty cluster may be about to get the users and rules of a lost one (B17).
+ * Programs of that one still connect, and Kafka's clients take a refusal for final. Pure.
+ *
+ * @param takesBackups whether this node has {@code backup.interval.ms}
+ */
+record AwaitedRestore(boolean takesBackups) {
+    /** Returns an error that clients retry, if the cluster may not have its rules yet. */
+    Optional<LogFailure> ofRules(MetadataImage image) {
+        return isPossible(image) ? failure("access rules") : Optional.empty();
+    }
+
+    /** Does the same for its users. */
+    Optional<LogFailure> ofUsers(MetadataImage image) {
+        return isPossible(image) && image.access().users().isEmpty()
+                ? failure("users")
+                : Optional.empty();
+    }
+
+    private boolean isPossible(MetadataImage image) {
+        Backups backups = image.tiers().backups();
+        boolean isUnused =
+                backups.origin().isEmpty()
+                        && image.access().rules().isEmpty()
+                        && image.access().acls().isEmpty();
+        // A restore creates the users first, then the rules, and then the topics (B11).
+        return takesBackups
+                && (isUnused || backups.isCreating())
+                && image.topicIdsByName().keySet().stream().allMatch(TopicEntry::isInternal);
+    }
+
+    private static Optional<LogFailure> failure(String missing) {
+        return Optional.of(
+                LogFailure.of(
+                        LogError.LEADER_UNKNOWN,
+                        "the cluster has no %s and no topics yet: create them, or run 'taffrail cluster restore'"
+                                .formatted(missing)));
+    }
+}
