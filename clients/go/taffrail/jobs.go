@@ -11,12 +11,34 @@ import (
 	pb "taffrail.io/api/taffrail/v1"
 )
 
+// Job names a job of a work queue. It is a [Stored], or the result of [Stored.WithKey].
+type Job interface {
+	taskNames() []*pb.TaskName
+}
+
+type keyedJob struct {
+	place Stored
+	key   []byte
+}
+
+// WithKey returns a name that means no job with another key. Use it for a place that you have
+// stored, because a restore uses offsets again.
+func (s Stored) WithKey(key []byte) Job {
+	return keyedJob{s, append([]byte{}, key...)}
+}
+
+func (j keyedJob) taskNames() []*pb.TaskName {
+	names := j.place.taskNames()
+	names[0].Key = j.key
+	return names
+}
+
 func (s Stored) taskNames() []*pb.TaskName {
 	return []*pb.TaskName{{Topic: s.Topic, Partition: s.Partition, Offset: s.Offset}}
 }
 
 // DescribeTask returns a job of a work queue, in any state. The job is the result of sending it.
-func (c *Client) DescribeTask(ctx context.Context, queue string, job Stored) (*pb.TaskDescription, error) {
+func (c *Client) DescribeTask(ctx context.Context, queue string, job Job) (*pb.TaskDescription, error) {
 	request := &pb.ListTasksRequest{Queue: queue, Tasks: job.taskNames()}
 	response, err := invoke(ctx, c.connection, false, pb.NewQueueServiceClient, pb.QueueServiceClient.ListTasks, request)
 	if err != nil {
@@ -58,26 +80,26 @@ func (c *Client) listTasks(ctx context.Context, request *pb.ListTasksRequest, li
 
 // CancelTask ends an unfinished job. Check Changed of the result. If a worker holds the job, it is
 // told, and may still finish it.
-func (c *Client) CancelTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+func (c *Client) CancelTask(ctx context.Context, queue string, job Job) (*pb.TaskChange, error) {
 	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_CANCEL, job)
 }
 
 // RetryTask runs a job now that waits for its due time or for a retry.
-func (c *Client) RetryTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+func (c *Client) RetryTask(ctx context.Context, queue string, job Job) (*pb.TaskChange, error) {
 	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_RETRY, job)
 }
 
 // RedriveTask runs a job's dead letter now, with new attempts.
-func (c *Client) RedriveTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+func (c *Client) RedriveTask(ctx context.Context, queue string, job Job) (*pb.TaskChange, error) {
 	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_REDRIVE, job)
 }
 
 // DiscardTask ends a job's dead letter, so that no redrive runs it.
-func (c *Client) DiscardTask(ctx context.Context, queue string, job Stored) (*pb.TaskChange, error) {
+func (c *Client) DiscardTask(ctx context.Context, queue string, job Job) (*pb.TaskChange, error) {
 	return c.changeTask(ctx, queue, pb.TaskAction_TASK_ACTION_DISCARD, job)
 }
 
-func (c *Client) changeTask(ctx context.Context, queue string, action pb.TaskAction, job Stored) (*pb.TaskChange, error) {
+func (c *Client) changeTask(ctx context.Context, queue string, action pb.TaskAction, job Job) (*pb.TaskChange, error) {
 	request := &pb.ChangeTasksRequest{Queue: queue, Action: action, Tasks: job.taskNames()}
 	response, err := invoke(ctx, c.connection, true, pb.NewQueueServiceClient, pb.QueueServiceClient.ChangeTasks, request)
 	if err != nil {

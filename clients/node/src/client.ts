@@ -36,7 +36,7 @@ import {
   type TaskChange,
   type TaskDescription,
 } from "./generated/taffrail/v1/queue_service_pb.js";
-import { type Job, type ListTasksOptions, nameOf, statesOf } from "./jobs.js";
+import { type Job, type JobOptions, type ListTasksOptions, nameOf, statesOf } from "./jobs.js";
 import { withJson } from "./json.js";
 import * as lenient from "./lenient.js";
 import { type Log, summary } from "./log.js";
@@ -488,9 +488,10 @@ export class Client implements AsyncDisposable {
   }
 
   /** Describes a job of a work queue, in any state. */
-  async describeTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskDescription> {
+  async describeTask(queue: string, job: Job, given: JobOptions = {}): Promise<TaskDescription> {
     check.name("the queue", queue);
-    const { tasks } = await this.call(QueueService.method.listTasks, { queue, tasks: [nameOf(job)] }, given);
+    const request = { queue, tasks: [nameOf(job, given)] };
+    const { tasks } = await this.call(QueueService.method.listTasks, request, { signal: given.signal });
     return tasks[0] as TaskDescription;
   }
 
@@ -520,34 +521,30 @@ export class Client implements AsyncDisposable {
   }
 
   /** Ends an unfinished job. Check `changed` of the result. A holder may still finish it. */
-  cancelTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+  cancelTask(queue: string, job: Job, given: JobOptions = {}): Promise<TaskChange> {
     return this.#changeTask(queue, TaskAction.CANCEL, job, given);
   }
 
   /** Runs a job now that waits for its due time or for a retry. */
-  retryTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+  retryTask(queue: string, job: Job, given: JobOptions = {}): Promise<TaskChange> {
     return this.#changeTask(queue, TaskAction.RETRY, job, given);
   }
 
   /** Runs a job's dead letter now, with new attempts. */
-  redriveTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+  redriveTask(queue: string, job: Job, given: JobOptions = {}): Promise<TaskChange> {
     return this.#changeTask(queue, TaskAction.REDRIVE, job, given);
   }
 
   /** Ends a job's dead letter, so that no redrive runs it. */
-  discardTask(queue: string, job: Job, given?: options.Abortable): Promise<TaskChange> {
+  discardTask(queue: string, job: Job, given: JobOptions = {}): Promise<TaskChange> {
     return this.#changeTask(queue, TaskAction.DISCARD, job, given);
   }
 
-  async #changeTask(
-    queue: string,
-    action: TaskAction,
-    job: Job,
-    given?: options.Abortable,
-  ): Promise<TaskChange> {
+  async #changeTask(queue: string, action: TaskAction, job: Job, given: JobOptions): Promise<TaskChange> {
     check.name("the queue", queue);
-    const request = { queue, action, tasks: [nameOf(job)] };
-    return (await this.call(QueueService.method.changeTasks, request, given)).results[0] as TaskChange;
+    const request = { queue, action, tasks: [nameOf(job, given)] };
+    const { results } = await this.call(QueueService.method.changeTasks, request, { signal: given.signal });
+    return results[0] as TaskChange;
   }
 
   /** Lets a work queue deliver no tasks until it is resumed. Running ones continue. */

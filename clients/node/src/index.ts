@@ -9,7 +9,7 @@ export { traceContext } from "./tracing.js";
 export { Transaction, TransactionalProducer } from "./transaction.js";
 export { fromJson, headerOf, toJson } from "./values.js";
 export { TaskState } from "./generated/taffrail/v1/queue_service_pb.js";
-export type { Job, ListTasksOptions } from "./jobs.js";
+export type { Job, JobOptions, ListTasksOptions } from "./jobs.js";
 export type { Task } from "./worker.js";
 export type { ClientStats, ConsumerStats, PartitionStats } from "./stats.js";
 export type * from "./records.js";

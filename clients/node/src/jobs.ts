@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Names and states of the single jobs of a work queue.
 import * as check from "./checks.js";
+import { toBytes } from "./codec.js";
 import { TaskState } from "./generated/taffrail/v1/queue_service_pb.js";
+import type { Data } from "./records.js";
 
 /** Result of `send`, the record of a task, a name from a list, or text such as "emails/0/42". */
 export type Job = { topic: string; partition: number; offset: number | bigint | undefined } | string;
@@ -23,6 +25,12 @@ export interface ListTasksOptions {
   signal?: AbortSignal;
 }
 
+export interface JobOptions {
+  /** A job with another key counts as absent. Give it with a stored name: a restore uses offsets again. */
+  key?: Data;
+  signal?: AbortSignal;
+}
+
 export function statesOf(given: ListTasksOptions): TaskState[] {
   check.options(given, {
     states: check.listOf(check.oneOf(...Object.keys(STATES))),
@@ -32,7 +40,12 @@ export function statesOf(given: ListTasksOptions): TaskState[] {
   return (given.states ?? []).map((state) => STATES[state]);
 }
 
-export function nameOf(job: Job): { topic: string; partition: number; offset: bigint } {
+export function nameOf(job: Job, given: JobOptions): ReturnType<typeof placeOf> & { key?: Uint8Array } {
+  check.options(given, { key: check.data, signal: check.signal });
+  return given.key === undefined ? placeOf(job) : { ...placeOf(job), key: toBytes(given.key, "key") };
+}
+
+function placeOf(job: Job): { topic: string; partition: number; offset: bigint } {
   const parts = typeof job === "string" ? /^([^/]+)\/(\d{1,9})\/(\d{1,18})$/.exec(job) : null;
   if (parts)
     return { topic: parts[1] as string, partition: Number(parts[2]), offset: BigInt(parts[3] as string) };

@@ -11,6 +11,8 @@ test("a job is named by the result of send", { skip: !node }, async (t) => {
   const job = await client.send(topic, { value: "later", deliverAfter: "1h" });
   const [first] = await client.listTasks(topic, { states: ["unread"], limit: 1 });
   assert.equal(first.name.offset, BigInt(cancelled.offset));
+  assert.equal((await client.cancelTask(topic, first.name, { key: "other" })).changed, false);
+  assert.equal((await client.describeTask(topic, cancelled, { key: "k" })).keyText, "k");
   assert.equal((await client.cancelTask(topic, first.name)).changed, true);
   const [found, ...others] = await client.findTasks(topic, "k");
   assert.deepEqual([found.state, others], [TaskState.CANCELLED, []]);

@@ -44,7 +44,9 @@ class SingleJobsTest(ConsumerCase):
         while not (found := self.judge.find_tasks(self.queue, "order-17")):
             pass  # until the commit has reached the partition
         self.assertEqual(["unread"], [job.state for job in found])
-        self.assertTrue(self.judge.cancel_task(self.queue, found[0].name))
+        self.assertEqual("order-17", found[0].key_text)
+        self.assertFalse(self.judge.cancel_task(self.queue, found[0].name, key="order-18"))
+        self.assertTrue(self.judge.cancel_task(self.queue, found[0].name, key="order-17"))
 
     def test_a_queue_is_paused_and_limited(self):
         async def control():

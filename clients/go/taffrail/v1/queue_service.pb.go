@@ -1941,6 +1941,7 @@ type TaskName struct {
 	Topic         string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
 	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	Key           []byte                 `protobuf:"bytes,4,opt,name=key,proto3,oneof" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1996,6 +1997,13 @@ func (x *TaskName) GetOffset() int64 {
 	return 0
 }
 
+func (x *TaskName) GetKey() []byte {
+	if x != nil {
+		return x.Key
+	}
+	return nil
+}
+
 type TaskDescription struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          *TaskName              `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2005,6 +2013,7 @@ type TaskDescription struct {
 	LastError     string                 `protobuf:"bytes,5,opt,name=last_error,json=lastError,proto3" json:"last_error,omitempty"`
 	Worker        string                 `protobuf:"bytes,6,opt,name=worker,proto3" json:"worker,omitempty"`
 	Letter        *TaskName              `protobuf:"bytes,7,opt,name=letter,proto3" json:"letter,omitempty"`
+	KeyText       string                 `protobuf:"bytes,8,opt,name=key_text,json=keyText,proto3" json:"key_text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2086,6 +2095,13 @@ func (x *TaskDescription) GetLetter() *TaskName {
 		return x.Letter
 	}
 	return nil
+}
+
+func (x *TaskDescription) GetKeyText() string {
+	if x != nil {
+		return x.KeyText
+	}
+	return ""
 }
 
 type ListTasksRequest struct {
@@ -2685,11 +2701,13 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +
-	"\x13DeleteQueueResponse\"V\n" +
+	"\x13DeleteQueueResponse\"u\n" +
 	"\bTaskName\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
-	"\x06offset\x18\x03 \x01(\x03R\x06offset\"\xa1\x02\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12\x15\n" +
+	"\x03key\x18\x04 \x01(\fH\x00R\x03key\x88\x01\x01B\x06\n" +
+	"\x04_key\"\xbc\x02\n" +
 	"\x0fTaskDescription\x12)\n" +
 	"\x04name\x18\x01 \x01(\v2\x15.taffrail.v1.TaskNameR\x04name\x12,\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x16.taffrail.v1.TaskStateR\x05state\x12\x1a\n" +
@@ -2698,7 +2716,8 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\n" +
 	"last_error\x18\x05 \x01(\tR\tlastError\x12\x16\n" +
 	"\x06worker\x18\x06 \x01(\tR\x06worker\x12-\n" +
-	"\x06letter\x18\a \x01(\v2\x15.taffrail.v1.TaskNameR\x06letterB\x0e\n" +
+	"\x06letter\x18\a \x01(\v2\x15.taffrail.v1.TaskNameR\x06letter\x12\x19\n" +
+	"\bkey_text\x18\b \x01(\tR\akeyTextB\x0e\n" +
 	"\f_due_time_ms\"\xe0\x01\n" +
 	"\x10ListTasksRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12.\n" +
@@ -2901,6 +2920,7 @@ func file_taffrail_v1_queue_service_proto_init() {
 	file_taffrail_v1_queue_service_proto_msgTypes[13].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[17].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[22].OneofWrappers = []any{}
+	file_taffrail_v1_queue_service_proto_msgTypes[25].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[26].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[27].OneofWrappers = []any{}
 	file_taffrail_v1_queue_service_proto_msgTypes[32].OneofWrappers = []any{}

@@ -307,9 +307,13 @@ class Client:
     def describe_queue(self, queue: str) -> QueueDescription:
         return run(self._session.describe_queue(queue))
 
-    def describe_task(self, queue: str, job: Job) -> TaskDescription:
-        """Describes a job in any state. `job` is the result of `send`, or text such as "t/0/42"."""
-        return run(self._session.jobs.describe(queue, job))
+    def describe_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskDescription:
+        """Describes a job in any state. `job` is the result of `send`, or text such as "t/0/42".
+
+        With `key`, a job that has another key counts as absent, here and in the actions. Give it
+        with a name that you have stored, because a restore uses offsets again.
+        """
+        return run(self._session.jobs.describe(queue, job, key))
 
     def list_tasks(
         self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100
@@ -321,21 +325,21 @@ class Client:
         """Returns the jobs with a key, in any state. A broker reads the whole topic for that."""
         return run(self._session.jobs.find(queue, key))
 
-    def cancel_task(self, queue: str, job: Job) -> TaskChange:
+    def cancel_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
         """Ends an unfinished job, or returns a false result. A holder may still finish it."""
-        return run(self._session.jobs.change(queue, "CANCEL", job))
+        return run(self._session.jobs.change(queue, "CANCEL", job, key))
 
-    def retry_task(self, queue: str, job: Job) -> TaskChange:
+    def retry_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
         """Runs a job now that waits for its due time or for a retry."""
-        return run(self._session.jobs.change(queue, "RETRY", job))
+        return run(self._session.jobs.change(queue, "RETRY", job, key))
 
-    def redrive_task(self, queue: str, job: Job) -> TaskChange:
+    def redrive_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
         """Runs a job's dead letter now, with new attempts."""
-        return run(self._session.jobs.change(queue, "REDRIVE", job))
+        return run(self._session.jobs.change(queue, "REDRIVE", job, key))
 
-    def discard_task(self, queue: str, job: Job) -> TaskChange:
+    def discard_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
         """Ends a job's dead letter, so that no redrive runs it."""
-        return run(self._session.jobs.change(queue, "DISCARD", job))
+        return run(self._session.jobs.change(queue, "DISCARD", job, key))
 
     def pause_queue(self, queue: str) -> None:
         """Lets a queue deliver no tasks until it is resumed. Running ones continue."""

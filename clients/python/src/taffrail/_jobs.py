@@ -32,6 +32,7 @@ class TaskDescription:
         attempts: None once it has ended, because the queue does not keep that number.
         due: Time for which it waits.
         letter: Name of its dead letter, if it is one or was redriven from one.
+        key_text: Beginning of its key, for people. Empty in the result of `list_tasks`.
     """
 
     name: str
@@ -41,6 +42,7 @@ class TaskDescription:
     last_error: str
     worker: str
     letter: str | None
+    key_text: str
 
 
 @dataclass(frozen=True)
@@ -76,19 +78,22 @@ def _description(job: wire.TaskDescription) -> TaskDescription:
         last_error=job.last_error,
         worker=job.worker,
         letter=_text(job.letter) if job.HasField("letter") else None,
+        key_text=job.key_text,
     )
 
 
-def _name(job: Job) -> wire.TaskName:
+def _name(job: Job, key: Data | None) -> wire.TaskName:
     if isinstance(job, str):
         if not (parts := _TEXT.fullmatch(job)):
             raise ValueError(f'job must be text such as "emails/0/42", but is {job!r}')
-        return wire.TaskName(topic=parts[1], partition=int(parts[2]), offset=int(parts[3]))
+        job = Stored(parts[1], int(parts[2]), int(parts[3]))
     if not isinstance(job, Stored | Record):
         raise TypeError(f"job must be send(...).result(), but is of type {type(job).__name__}")
     if job.offset is None:
         raise ValueError("job has no offset, because the broker confirmed a very late retry")
-    return wire.TaskName(topic=job.topic, partition=job.partition, offset=job.offset)
+    return wire.TaskName(
+        topic=job.topic, partition=job.partition, offset=job.offset, key=to_bytes(key)
+    )
 
 
 class Jobs:
@@ -97,8 +102,8 @@ class Jobs:
     def __init__(self, call: Callable[[object, bool], Steps[Any]]) -> None:
         self._call = call
 
-    def describe(self, queue: str, job: Job) -> Steps[TaskDescription]:
-        request = wire.ListTasksRequest(queue=_checks.text("queue", queue), tasks=[_name(job)])
+    def describe(self, queue: str, job: Job, key: Data | None) -> Steps[TaskDescription]:
+        request = wire.ListTasksRequest(queue=_checks.text("queue", queue), tasks=[_name(job, key)])
         return _description((yield from self._call(request, False)).tasks[0])
 
     def select(
@@ -129,9 +134,11 @@ class Jobs:
                 return found
             request.page_token = page.next_page_token
 
-    def change(self, queue: str, action: str, job: Job) -> Steps[TaskChange]:
+    def change(self, queue: str, action: str, job: Job, key: Data | None) -> Steps[TaskChange]:
         request = wire.ChangeTasksRequest(
-            queue=_checks.text("queue", queue), action=f"TASK_ACTION_{action}", tasks=[_name(job)]
+            queue=_checks.text("queue", queue),
+            action=f"TASK_ACTION_{action}",
+            tasks=[_name(job, key)],
         )
         done = (yield from self._call(request, True)).results[0]
         return TaskChange(_text(done.name), _state(done.previous_state), done.changed, done.cause)

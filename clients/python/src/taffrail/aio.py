@@ -256,8 +256,10 @@ class Client:
     async def describe_queue(self, queue: str) -> QueueDescription:
         return await run_async(self._session.describe_queue(queue))
 
-    async def describe_task(self, queue: str, job: Job) -> TaskDescription:
-        return await run_async(self._session.jobs.describe(queue, job))
+    async def describe_task(
+        self, queue: str, job: Job, *, key: Data | None = None
+    ) -> TaskDescription:
+        return await run_async(self._session.jobs.describe(queue, job, key))
 
     async def list_tasks(
         self, queue: str, states: State | Iterable[State] = (), *, limit: int = 100
@@ -267,17 +269,17 @@ class Client:
     async def find_tasks(self, queue: str, key: Data) -> list[TaskDescription]:
         return await run_async(self._session.jobs.find(queue, key))
 
-    async def cancel_task(self, queue: str, job: Job) -> TaskChange:
-        return await run_async(self._session.jobs.change(queue, "CANCEL", job))
+    async def cancel_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "CANCEL", job, key))
 
-    async def retry_task(self, queue: str, job: Job) -> TaskChange:
-        return await run_async(self._session.jobs.change(queue, "RETRY", job))
+    async def retry_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "RETRY", job, key))
 
-    async def redrive_task(self, queue: str, job: Job) -> TaskChange:
-        return await run_async(self._session.jobs.change(queue, "REDRIVE", job))
+    async def redrive_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "REDRIVE", job, key))
 
-    async def discard_task(self, queue: str, job: Job) -> TaskChange:
-        return await run_async(self._session.jobs.change(queue, "DISCARD", job))
+    async def discard_task(self, queue: str, job: Job, *, key: Data | None = None) -> TaskChange:
+        return await run_async(self._session.jobs.change(queue, "DISCARD", job, key))
 
     async def pause_queue(self, queue: str) -> None:
         await run_async(self._session.jobs.pause(queue, True))

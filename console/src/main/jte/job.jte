@@ -34,6 +34,7 @@
     <section class="card">
       <div class="scroll"><table><tbody>
         <tr><th scope="row">State</th><td>@template.part.jobState(state = state)</td></tr>
+        @if(!job.keyText().isEmpty())<tr><th scope="row">Key</th><td class="wrap">${name(job.keyText())}</td></tr>@endif
         @if(TaskState.unfinished().contains(state))<tr><th scope="row">Attempts</th><td>${count(job.attempts())}</td></tr>@endif
         @if(job.due().isPresent())<tr><th scope="row">Due (UTC)</th><td>${time(job.due().get())}</td></tr>@endif
         @if(!job.worker().isEmpty())<tr><th scope="row">Worker</th><td>${name(job.worker())}</td></tr>@endif

@@ -368,17 +368,19 @@ class DeleteQueueResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class TaskName(_message.Message):
-    __slots__ = ("topic", "partition", "offset")
+    __slots__ = ("topic", "partition", "offset", "key")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     topic: str
     partition: int
     offset: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
+    key: bytes
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., key: _Optional[bytes] = ...) -> None: ...
 
 class TaskDescription(_message.Message):
-    __slots__ = ("name", "state", "attempts", "due_time_ms", "last_error", "worker", "letter")
+    __slots__ = ("name", "state", "attempts", "due_time_ms", "last_error", "worker", "letter", "key_text")
     NAME_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     ATTEMPTS_FIELD_NUMBER: _ClassVar[int]
@@ -386,6 +388,7 @@ class TaskDescription(_message.Message):
     LAST_ERROR_FIELD_NUMBER: _ClassVar[int]
     WORKER_FIELD_NUMBER: _ClassVar[int]
     LETTER_FIELD_NUMBER: _ClassVar[int]
+    KEY_TEXT_FIELD_NUMBER: _ClassVar[int]
     name: TaskName
     state: TaskState
     attempts: int
@@ -393,7 +396,8 @@ class TaskDescription(_message.Message):
     last_error: str
     worker: str
     letter: TaskName
-    def __init__(self, name: _Optional[_Union[TaskName, _Mapping]] = ..., state: _Optional[_Union[TaskState, str]] = ..., attempts: _Optional[int] = ..., due_time_ms: _Optional[int] = ..., last_error: _Optional[str] = ..., worker: _Optional[str] = ..., letter: _Optional[_Union[TaskName, _Mapping]] = ...) -> None: ...
+    key_text: str
+    def __init__(self, name: _Optional[_Union[TaskName, _Mapping]] = ..., state: _Optional[_Union[TaskState, str]] = ..., attempts: _Optional[int] = ..., due_time_ms: _Optional[int] = ..., last_error: _Optional[str] = ..., worker: _Optional[str] = ..., letter: _Optional[_Union[TaskName, _Mapping]] = ..., key_text: _Optional[str] = ...) -> None: ...
 
 class ListTasksRequest(_message.Message):
     __slots__ = ("queue", "states", "tasks", "page_size", "page_token", "key")

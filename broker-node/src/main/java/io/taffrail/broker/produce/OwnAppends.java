@@ -5,13 +5,12 @@ import com.google.rpc.Status;
 import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ProduceRequest;
-import io.taffrail.broker.forward.ForwardOutcome;
-import io.taffrail.broker.forward.ForwardedAck;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.trace.TraceContext;
+import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -34,9 +33,20 @@ public final class OwnAppends {
         this.writes = writes;
     }
 
-    /** Appends a batch once. Completes with empty when it is committed, or else with the reason. */
-    public CompletableFuture<Optional<LogFailure>> append(
-            PartitionQuery partition, ProducedBatch batch) {
+    /**
+     * Result of an append.
+     *
+     * @param baseOffset offset of its first record, unless it has failed
+     * @param failure reason why it is not known to be committed
+     */
+    public record Result(long baseOffset, Optional<LogFailure> failure) {
+        public static Result of(LogFailure why) {
+            return new Result(-1, Optional.of(why));
+        }
+    }
+
+    /** Appends a batch without a producer id, once. */
+    public CompletableFuture<Result> append(PartitionQuery partition, ProducedBatch batch) {
         return services.partitions()
                 .find(partition)
                 .thenCompose(
@@ -47,7 +57,7 @@ public final class OwnAppends {
                                         OwnAppends::failed));
     }
 
-    private CompletableFuture<Optional<LogFailure>> appendUnlessStopping(
+    private CompletableFuture<Result> appendUnlessStopping(
             PartitionLeader leader, ProducedBatch batch) {
         return writes.append(() -> append(leader, batch))
                 .orElseGet(
@@ -58,17 +68,21 @@ public final class OwnAppends {
                                                 "this broker is stopping")));
     }
 
-    private static CompletableFuture<Optional<LogFailure>> append(
-            PartitionLeader leader, ProducedBatch batch) {
+    private static CompletableFuture<Result> append(PartitionLeader leader, ProducedBatch batch) {
         return leader.submit(List.of(batch), OptionalLong.empty(), Acks.ALL, TIMEOUT, () -> true)
                 .thenCompose(
                         ticket ->
                                 ticket instanceof AppendTicket.Refused refused
                                         ? failed(refused.failure())
-                                        : ((AppendTicket.Accepted) ticket).acknowledged());
+                                        : acknowledged((AppendTicket.Accepted) ticket));
     }
 
-    private CompletableFuture<Optional<LogFailure>> forward(
+    private static CompletableFuture<Result> acknowledged(AppendTicket.Accepted ticket) {
+        long baseOffset = ((AppendResult.Appended) ticket.results().get(0)).baseOffset();
+        return ticket.acknowledged().thenApply(failure -> new Result(baseOffset, failure));
+    }
+
+    private CompletableFuture<Result> forward(
             PartitionLookup.Elsewhere leader, ProducedBatch batch) {
         ProduceRequest.Builder request =
                 ProduceRequest.newBuilder().addBatches(RecordBatchTranslator.toProto(batch));
@@ -79,9 +93,12 @@ public final class OwnAppends {
                 .append(request.build(), TraceContext.NONE, leader)
                 .thenApply(
                         outcome ->
-                                outcome instanceof ForwardOutcome.Failed<ForwardedAck> failed
-                                        ? Optional.of(failure(failed.why()))
-                                        : Optional.empty());
+                                outcome.match(
+                                        answer ->
+                                                new Result(
+                                                        answer.ack().getBaseOffset(),
+                                                        Optional.empty()),
+                                        why -> Result.of(failure(why))));
     }
 
     private static LogFailure failure(Status why) {
@@ -89,7 +106,7 @@ public final class OwnAppends {
                 .orElseGet(() -> LogFailure.of(LogError.LEADER_UNKNOWN, why.getMessage()));
     }
 
-    private static CompletableFuture<Optional<LogFailure>> failed(LogFailure why) {
-        return CompletableFuture.completedFuture(Optional.of(why));
+    private static CompletableFuture<Result> failed(LogFailure why) {
+        return CompletableFuture.completedFuture(Result.of(why));
     }
 }

@@ -396,11 +396,16 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private static void onBurial(TaskQueue queue, List<DeadLetters.Result> results) {
-        results.forEach(result -> queue.onBurial(result.id(), result.failure()));
+        for (DeadLetters.Result result : results) {
+            result.failure()
+                    .ifPresentOrElse(
+                            why -> queue.onUnburied(result.id(), why),
+                            () -> queue.onBuried(result.id(), result.offset()));
+        }
     }
 
     private static void onUnburied(TaskQueue queue, List<DeadLetter> letters, LogFailure why) {
-        letters.forEach(letter -> queue.onBurial(letter.id(), Optional.of(why)));
+        letters.forEach(letter -> queue.onUnburied(letter.id(), why));
     }
 
     // The end

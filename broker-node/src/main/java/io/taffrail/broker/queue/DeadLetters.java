@@ -7,6 +7,7 @@ import io.taffrail.api.BoundedText;
 import io.taffrail.api.HeaderTranslator;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.produce.OwnAppends;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.task.DeadLetter;
 import io.taffrail.broker.task.QueueSettings;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -42,21 +44,21 @@ final class DeadLetters {
 
     private final ClusterView cluster;
     private final LetterRoutes routes;
-    private final BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
+    private final BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<OwnAppends.Result>>
             appends;
     private final Executor workers;
     private final Clock clock;
 
     /**
+     * @param offset offset of the letter, if it is stored
      * @param failure reason why the letter is not known to be stored
      */
-    record Result(TaskId id, Optional<LogFailure> failure) {}
+    record Result(TaskId id, long offset, Optional<LogFailure> failure) {}
 
     DeadLetters(
             ClusterView cluster,
             LetterRoutes routes,
-            BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<Optional<LogFailure>>>
-                    appends,
+            BiFunction<PartitionQuery, ProducedBatch, CompletableFuture<OwnAppends.Result>> appends,
             Executor workers,
             Clock clock) {
         this.cluster = cluster;
@@ -126,12 +128,13 @@ final class DeadLetters {
                 .thenComposeAsync(
                         same -> appends.apply(partition, batch(queue, settings, letters, codec)),
                         workers)
-                .exceptionally(thrown -> Optional.of(Failures.of(thrown)))
+                .exceptionally(thrown -> OwnAppends.Result.of(Failures.of(thrown)))
                 .thenCompose(
-                        failure -> {
-                            if (failure.filter(why -> why.error() == LogError.BATCH_TOO_LARGE)
+                        append -> {
+                            if (append.failure()
+                                    .filter(why -> why.error() == LogError.BATCH_TOO_LARGE)
                                     .isEmpty()) {
-                                return CompletableFuture.completedFuture(results(letters, failure));
+                                return CompletableFuture.completedFuture(results(letters, append));
                             }
                             if (letters.size() > 1) {
                                 return storeHalves(queue, settings, letters);
@@ -161,11 +164,18 @@ final class DeadLetters {
 
     private static CompletableFuture<List<Result>> refused(
             List<DeadLetter> letters, LogFailure why) {
-        return CompletableFuture.completedFuture(results(letters, Optional.of(why)));
+        return CompletableFuture.completedFuture(results(letters, OwnAppends.Result.of(why)));
     }
 
-    private static List<Result> results(List<DeadLetter> letters, Optional<LogFailure> failure) {
-        return letters.stream().map(letter -> new Result(letter.id(), failure)).toList();
+    private static List<Result> results(List<DeadLetter> letters, OwnAppends.Result append) {
+        return IntStream.range(0, letters.size())
+                .mapToObj(
+                        i ->
+                                new Result(
+                                        letters.get(i).id(),
+                                        append.baseOffset() + i,
+                                        append.failure()))
+                .toList();
     }
 
     private ProducedBatch batch(

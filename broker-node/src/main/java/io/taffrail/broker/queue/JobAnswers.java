@@ -59,7 +59,9 @@ final class JobAnswers {
             if (action.isPresent() && refusal.isEmpty() && !request.getValidateOnly()) {
                 jobs.change(job, epochOf(step), step.getKeyHash(), action.get());
             }
-            answer.addJobs(toProto(before).setRefusal(refusal.orElse("")));
+            JobState.Builder state = toProto(before).setRefusal(refusal.orElse(""));
+            jobs.letterOf(job).ifPresent(state::setLetterOffset);
+            answer.addJobs(state);
         }
         return QueueResponse.newBuilder().setJobs(answer).build();
     }

@@ -165,7 +165,9 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
                         .setCause(
                                 switch (job.description().getState()) {
                                     case TASK_STATE_ABSENT ->
-                                            "the topic has no such record, or has not committed it yet";
+                                            job.description().getName().hasKey()
+                                                    ? "no job with this key has this name, as after a restore: search by the key"
+                                                    : "the topic has no such record, or has not committed it yet";
                                     case TASK_STATE_FINISHED_OR_DEAD ->
                                             "it has ended, and there are too many dead letters to search: list them, and give the name of its letter";
                                     default -> "it has ended, and its record is gone";

@@ -14,9 +14,11 @@ import io.taffrail.api.v1.TaskState;
 import io.taffrail.model.RefusedException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
@@ -25,6 +27,7 @@ import java.util.stream.IntStream;
  * a dead letter (Q22). Its steps run one after the other.
  */
 final class JobSearch {
+    private static final int SHOWN_KEY_BYTES = 200;
 
     /**
      * Job that was asked for.
@@ -35,7 +38,7 @@ final class JobSearch {
     record Found(TaskDescription description, Optional<JobStep> step, List<JobStep> copies) {}
 
     /** What is kept of a job's record or dead letter. */
-    private record Seen(JobStep step, Optional<Long> timeMs, long appendTimeMs) {}
+    private record Seen(JobStep step, Optional<Long> timeMs, long appendTimeMs, String key) {}
 
     /** Job at the place that its name gives. */
     private record Named(TaskName name, Seen record, JobState state) {}
@@ -45,6 +48,9 @@ final class JobSearch {
 
     private final LetterSearch letters;
     private final LetterSearch finishedLetters;
+
+    /** Jobs whose last letters the coordinator has known. */
+    private final Set<TaskName> linked = new HashSet<>();
 
     /**
      * @param seesUncommitted whether records exist that an open transaction holds back
@@ -88,7 +94,14 @@ final class JobSearch {
                                                                 .setPlace(place)
                                                                 .build()),
                                         record.map(ConsumedRecord::getTimestampMs),
-                                        record.map(ConsumedRecord::getAppendTimeMs).orElse(0L)));
+                                        record.map(ConsumedRecord::getAppendTimeMs).orElse(0L),
+                                        record.map(JobSearch::keyText).orElse("")));
+    }
+
+    private static String keyText(ConsumedRecord record) {
+        return record.getKey()
+                .substring(0, Math.min(SHOWN_KEY_BYTES, record.getKey().size()))
+                .toStringUtf8();
     }
 
     private static List<JobStep> stepsOf(List<Seen> records) {
@@ -108,17 +121,64 @@ final class JobSearch {
                         .toList();
         ended.forEach(job -> letters.add(job.name, job.record.appendTimeMs));
         return letters.run()
+                .thenCompose(done -> RemoteQueue.inTurn(ended, this::followLink))
                 .thenCompose(done -> searchFinishedLetters(ended))
+                .thenCompose(done -> RemoteQueue.inTurn(names, name -> find(name, jobs)));
+    }
+
+    private CompletableFuture<Boolean> followLink(Named job) {
+        Optional<JobPlace> letter =
+                queue.placeOf(
+                        TaskName.newBuilder()
+                                .setTopic(queue.settings().getDeadTopic())
+                                .setOffset(job.state.getLetterOffset())
+                                .build());
+        return job.state.hasLetterOffset() && letter.isPresent()
+                ? letters.lookAt(letter.get(), job.name)
+                        .thenApply(isOwn -> isOwn && linked.add(job.name))
+                : completedFuture(false);
+    }
+
+    /** Takes a job for absent if its name has a key, and its record or letter has another. */
+    private CompletableFuture<Found> find(TaskName name, Map<TaskName, Named> jobs) {
+        Named job = jobs.get(name.toBuilder().clearKey().build());
+        if (job == null || hasOtherKey(job.record.step, name)) {
+            return nowhere(name, TaskState.TASK_STATE_ABSENT);
+        }
+        return find(job)
                 .thenCompose(
-                        done ->
-                                RemoteQueue.inTurn(
-                                        names,
-                                        name ->
-                                                jobs.containsKey(name)
-                                                        ? find(jobs.get(name))
-                                                        : nowhere(
-                                                                name,
-                                                                TaskState.TASK_STATE_ABSENT)));
+                        found -> {
+                            if (found.step.filter(step -> hasOtherKey(step, name)).isPresent()) {
+                                return nowhere(name, TaskState.TASK_STATE_ABSENT);
+                            }
+                            // Without a record, nothing proves that it is the job with this key.
+                            if (name.hasKey()
+                                    && found.step
+                                            .filter(step -> !step.hasLeaderEpoch())
+                                            .isPresent()) {
+                                return nowhere(
+                                        name,
+                                        JobAnswers.UNFINISHED.contains(found.description.getState())
+                                                ? TaskState.TASK_STATE_ABSENT
+                                                : TaskState.TASK_STATE_FINISHED);
+                            }
+                            return completedFuture(withKey(found, job));
+                        });
+    }
+
+    private static boolean hasOtherKey(JobStep record, TaskName name) {
+        return name.hasKey()
+                && record.hasLeaderEpoch()
+                && record.getKeyHash() != TaskReader.hash(name.getKey());
+    }
+
+    private static Found withKey(Found found, Named job) {
+        return job.record.key.isEmpty()
+                ? found
+                : new Found(
+                        found.description.toBuilder().setKeyText(job.record.key).build(),
+                        found.step,
+                        found.copies);
     }
 
     /** Looks further for the jobs of which only a letter can tell how they have ended. */
@@ -181,12 +241,15 @@ final class JobSearch {
         }
         if (has(job.state, TaskState.TASK_STATE_FINISHED)
                 && !queue.isLetter(job.state.getPlace())) {
-            if (letters.isCutShort()) {
+            int last = copies.size() - 1;
+            boolean isLinked = last >= 0 && linked.contains(job.name);
+            // The letter may have failed again since.
+            if (letters.isCutShort()
+                    && (!isLinked || has(states.get(last), TaskState.TASK_STATE_FINISHED))) {
                 return nowhere(job.name, TaskState.TASK_STATE_FINISHED_OR_DEAD);
             }
-            // Without its record, a letter may be that of a former topic's job.
-            if (!copies.isEmpty() && job.record.timeMs.isPresent()) {
-                int last = copies.size() - 1;
+            // Without its record or a link, a letter may be that of a former topic's job.
+            if (isLinked || (last >= 0 && job.record.timeMs.isPresent())) {
                 return describe(job.name, copies.get(last), states.get(last), List.of());
             }
         }
@@ -225,6 +288,9 @@ final class JobSearch {
                                         new Found(
                                                 queue.describe(state, record).toBuilder()
                                                         .setName(name)
+                                                        .setKeyText(
+                                                                record.map(JobSearch::keyText)
+                                                                        .orElse(""))
                                                         .build(),
                                                 Optional.of(step),
                                                 copies)));

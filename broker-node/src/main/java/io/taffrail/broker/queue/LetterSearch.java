@@ -79,6 +79,37 @@ final class LetterSearch {
                 .toList();
     }
 
+    /**
+     * Makes the letter at a place the last of a job. Completes with whether that is one of its
+     * letters (Q26).
+     */
+    CompletableFuture<Boolean> lookAt(JobPlace place, TaskName job) {
+        return queue.recordAt(place, false)
+                .thenApply(
+                        found -> {
+                            Optional<ConsumedRecord> letter =
+                                    found.filter(
+                                            record -> originOf(record).equals(Optional.of(job)));
+                            letter.ifPresent(
+                                    record -> {
+                                        letters.get(job)
+                                                .removeIf(
+                                                        known ->
+                                                                known.step
+                                                                        .getPlace()
+                                                                        .equals(place));
+                                        note(place, record);
+                                    });
+                            return letter.isPresent();
+                        });
+    }
+
+    private Optional<TaskName> originOf(ConsumedRecord letter) {
+        return LetterHeaders.origin(
+                new TaskContent(queue.settings().getDeadTopic(), letter),
+                queue.settings().getTopic());
+    }
+
     CompletableFuture<?> run() {
         if (letters.isEmpty()) {
             return completedFuture(null);
@@ -122,10 +153,7 @@ final class LetterSearch {
 
     private void note(JobPlace partition, ConsumedRecord record) {
         TaskContent letter = new TaskContent(queue.settings().getDeadTopic(), record);
-        List<Letter> copies =
-                LetterHeaders.origin(letter, queue.settings().getTopic())
-                        .map(letters::get)
-                        .orElse(null);
+        List<Letter> copies = originOf(record).map(letters::get).orElse(null);
         if (copies != null) {
             copies.add(
                     new Letter(

@@ -14,6 +14,7 @@ import io.taffrail.api.internal.v1.StoredEndings;
 import io.taffrail.api.internal.v1.StoredHistoryStart;
 import io.taffrail.api.internal.v1.StoredHolder;
 import io.taffrail.api.internal.v1.StoredLastDue;
+import io.taffrail.api.internal.v1.StoredLinks;
 import io.taffrail.api.internal.v1.StoredOpenTask;
 import io.taffrail.api.internal.v1.StoredPage;
 import io.taffrail.api.internal.v1.StoredQueue;
@@ -30,6 +31,7 @@ import io.taffrail.broker.task.Mark;
 import io.taffrail.broker.task.QueueRecord;
 import io.taffrail.broker.task.Range;
 import io.taffrail.broker.task.Reservation;
+import io.taffrail.broker.task.Skip;
 import io.taffrail.broker.task.StoredTask;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
@@ -43,7 +45,6 @@ import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 
@@ -60,6 +61,7 @@ import java.util.Set;
  * 'S' topic id (16 bytes), partition (4 bytes), offset (8), name   a record to skip
  *   'H' topic id (16 bytes), partition (4 bytes), name              the start of the endings
  *   'E' topic id (16 bytes), partition (4 bytes), page (8), name    how jobs have ended
+ *   'D' topic id (16 bytes), partition (4 bytes), page (8), name    offsets of their dead letters
  * </pre>
  */
 final class QueueRecords {
@@ -71,6 +73,7 @@ final class QueueRecords {
     private static final byte SKIP = 'S';
     private static final byte HISTORY_START = 'H';
     private static final byte ENDINGS = 'E';
+    private static final byte LINKS = 'D';
 
     /** Size of the records at which a batch ends. */
     private static final int BATCH_BYTES = 1 << 20;
@@ -124,6 +127,9 @@ final class QueueRecords {
         if (record instanceof QueueRecord.OfEndings page) {
             return key(ENDINGS, page.partition(), Longs.toByteArray(page.number()), name);
         }
+        if (record instanceof QueueRecord.OfLinks page) {
+            return key(LINKS, page.partition(), Longs.toByteArray(page.number()), name);
+        }
         return ByteBuffer.allocate(1 + name.length).put(QUEUE).put(name).array();
     }
 
@@ -156,10 +162,17 @@ final class QueueRecords {
                                             .build());
         }
         if (record instanceof QueueRecord.OfSkip skip) {
-            return skip.leaderEpoch().stream()
-                    .<com.google.protobuf.Message>mapToObj(
-                            epoch -> StoredSkip.newBuilder().setLeaderEpoch(epoch).build())
-                    .findAny();
+            return skip.value()
+                    .map(
+                            each ->
+                                    StoredSkip.newBuilder()
+                                            .setLeaderEpoch(each.leaderEpoch())
+                                            .setRunLength(each.runLength())
+                                            .build());
+        }
+        if (record instanceof QueueRecord.OfLinks page) {
+            return page.value()
+                    .map(links -> StoredLinks.newBuilder().addAllLinks(links.asList()).build());
         }
         if (record instanceof QueueRecord.OfHistoryStart start) {
             return start.offset().stream()
@@ -281,12 +294,13 @@ final class QueueRecords {
                     new QueueRecord.OfQueue(
                             name, Optional.of(entry(name, StoredQueue.parseFrom(value)))));
         }
-        if (!Set.of(CURSOR, TASKS, RANGE, LAST_DUE, SKIP, HISTORY_START, ENDINGS).contains(kind)) {
+        if (!Set.of(CURSOR, TASKS, RANGE, LAST_DUE, SKIP, HISTORY_START, ENDINGS, LINKS)
+                .contains(kind)) {
             return Optional.empty();
         }
         PartitionId partition = new PartitionId(TopicId.read(rest), rest.getInt());
         int number = kind == TASKS || kind == RANGE ? rest.getInt() : 0;
-        long offset = kind == SKIP || kind == ENDINGS ? rest.getLong() : 0;
+        long offset = kind == SKIP || kind == ENDINGS || kind == LINKS ? rest.getLong() : 0;
         String name = UTF_8.decode(rest).toString();
         return Optional.of(
                 switch (kind) {
@@ -328,13 +342,25 @@ final class QueueRecords {
                                                     StoredEndings.parseFrom(value)
                                                             .getBits()
                                                             .toByteArray())));
+                    case LINKS ->
+                            new QueueRecord.OfLinks(
+                                    name,
+                                    partition,
+                                    offset,
+                                    Optional.of(
+                                            ImmutableLongArray.copyOf(
+                                                    StoredLinks.parseFrom(value).getLinksList())));
                     default ->
                             new QueueRecord.OfSkip(
                                     name,
                                     partition,
                                     offset,
-                                    OptionalInt.of(StoredSkip.parseFrom(value).getLeaderEpoch()));
+                                    Optional.of(skip(StoredSkip.parseFrom(value))));
                 });
+    }
+
+    private static Skip skip(StoredSkip stored) {
+        return new Skip(stored.getLeaderEpoch(), stored.getRunLength());
     }
 
     private static QueueRecord.Marks marks(StoredRange stored) {

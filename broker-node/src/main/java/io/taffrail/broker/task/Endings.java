@@ -55,6 +55,7 @@ final class Endings {
     }
 
     void restore(PartitionId partition, QueueTable.Parts stored) {
+
         if (stored.historyStart.isPresent()) {
             Part part = new Part();
             part.start = stored.historyStart.getAsLong();
@@ -124,6 +125,7 @@ final class Endings {
 
     /** Forgets the oldest pages of the partitions that have most. */
     private void makeRoom() {
+
         while (!memory.hasRoomFor(0)) {
             Map.Entry<PartitionId, Part> largest =
                     parts.entrySet().stream()
@@ -184,6 +186,7 @@ final class Endings {
 
     /** Adds the records that delete the history of a partition. */
     void takeDeletion(String queue, PartitionId partition, List<QueueRecord> records) {
+
         Part part = parts.remove(partition);
         changed.remove(partition);
         if (part != null) {

@@ -162,7 +162,7 @@ final class Feeding {
         }
         stocked.remove(supply);
         if (!supply.end().equals(supply.lane.cursor().position())) {
-            table.countCompacted(supply.lane, supply.end().offset());
+            table.totals().countCompacted(supply.lane, supply.end().offset());
             supply.lane.advance(supply.end());
             table.markChanged(supply.lane);
         }
@@ -399,6 +399,9 @@ final class Feeding {
     /** Takes the log start that the partition's leader reports. A held task may still be done. */
     void onLogStart(Lane lane, long offset) {
         table.endings().forgetBelow(lane.partition, offset);
+        if (lane.takesLetters()) {
+            table.links().forgetBelow(offset);
+        }
         table.expire(
                 lane.open.headMap(offset).values().stream()
                         .filter(task -> task.state == State.HELD ? task.inTransit : !task.inTransit)
@@ -406,7 +409,7 @@ final class Feeding {
         table.expireScheduled(lane, 0, offset);
 
         if (offset > lane.offset()) {
-            table.countDeleted(lane, offset);
+            table.totals().countDeleted(lane, offset);
             lane.advance(new LogPosition(offset, OptionalInt.empty()));
             table.markChanged(lane);
             restart(supplies.get(lane.partition));

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -79,6 +80,26 @@ public final class Jobs {
             return ended(lane, offset);
         }
         return Job.in(offset < lane.limit() ? State.UNREAD : State.DEAD, lane.partition, offset);
+    }
+
+    /** Returns the offset of a job's last dead letter, through all its redrives (Q26). */
+    public OptionalLong letterOf(Job job) {
+        LetterLinks links = table.links();
+        OptionalLong first = links.of(job.partition(), job.offset());
+        if (first.isEmpty()) {
+            return first;
+        }
+        return table.lanes().values().stream()
+                .filter(Lane::takesLetters)
+                .map(
+                        lane ->
+                                find(
+                                        lane,
+                                        links.follow(lane.partition, first.getAsLong()),
+                                        OptionalInt.empty()))
+                .filter(letter -> letter.state() != State.FINISHED) // the next link is lost
+                .mapToLong(Job::offset)
+                .findAny();
     }
 
     private Job ended(Lane lane, long offset) {
@@ -205,7 +226,7 @@ public final class Jobs {
         boolean runs = action == Job.Action.RETRY || action == Job.Action.REDRIVE;
         Task task = lane.open.get(job.offset());
         if (action == Job.Action.CANCEL) {
-            table.onCancelled();
+            table.totals().countCancelled();
         }
         if (!runs) {
             table.endings()

@@ -75,6 +75,11 @@ final class Lane {
         return cursor.limit().isPresent();
     }
 
+    /** Returns whether the queue appends its dead letters here (Q10). */
+    boolean takesLetters() {
+        return isOfDeadTopic() && partition.partition() == 0;
+    }
+
     /** Returns the offset from which no record becomes a task. */
     long limit() {
         return cursor.limit().orElse(Long.MAX_VALUE);
@@ -227,7 +232,7 @@ final class Lane {
         if (!isReservationUsed
                 && storedReservation().isPresent()
                 && !storedReservation().equals(reservation())) {
-            skips.takeRevoked(queue, partition, records);
+            skips.takeFirst(queue, partition, records);
             write(queue, rewound.orElse(stored.orElseThrow().with(Optional.empty())), records);
         }
         isReservationUsed = false;
@@ -268,7 +273,7 @@ final class Lane {
 
     /** Adds the records of all changes, in an order of which every beginning is safe (Q1). */
     void takeRecords(String queue, List<QueueRecord> records) {
-        skips.takeRevoked(queue, partition, records);
+        skips.takeFirst(queue, partition, records);
         rewound.ifPresent(first -> write(queue, first, records));
         rewound = Optional.empty();
         pages.takeChanged(

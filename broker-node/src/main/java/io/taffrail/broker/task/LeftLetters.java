@@ -17,7 +17,7 @@ import java.util.function.Consumer;
  * There is at most one for each partition that exists.
  */
 final class LeftLetters {
-    private record Left(String queue, long offset, Map<Long, Integer> skips) {}
+    private record Left(String queue, long offset, Map<Long, Skip> skips) {}
 
     private final SortedMap<PartitionId, Left> places = new TreeMap<>();
     private final Consumer<QueueRecord> log;
@@ -30,10 +30,7 @@ final class LeftLetters {
 
     /** Takes a stored cursor that has no queue. Deletes it unless it is in a dead topic. */
     void add(
-            String queue,
-            PartitionId partition,
-            QueueRecord.Cursor cursor,
-            Map<Long, Integer> skips) {
+            String queue, PartitionId partition, QueueRecord.Cursor cursor, Map<Long, Skip> skips) {
         if (cursor.limit().isEmpty()) {
             delete(new Left(queue, 0, skips), partition);
             return;
@@ -81,8 +78,8 @@ final class LeftLetters {
         }
     }
 
-    /** Returns the letters that a deleted queue has discarded or run singly. */
-    Map<Long, Integer> skips(String queue, PartitionId partition) {
+    /** Returns the letters that a deleted queue has finished, beyond its first unfinished one. */
+    Map<Long, Skip> skips(String queue, PartitionId partition) {
         return find(queue, partition).map(any -> places.get(partition).skips).orElse(Map.of());
     }
 
@@ -91,12 +88,12 @@ final class LeftLetters {
         deleteSkips(left.queue, partition, left.skips);
     }
 
-    void deleteSkips(String queue, PartitionId partition, Map<Long, Integer> skips) {
+    void deleteSkips(String queue, PartitionId partition, Map<Long, Skip> skips) {
         skips.keySet()
                 .forEach(
                         offset ->
                                 log.accept(
                                         new QueueRecord.OfSkip(
-                                                queue, partition, offset, OptionalInt.empty())));
+                                                queue, partition, offset, Optional.empty())));
     }
 }

@@ -17,11 +17,13 @@ public final class QueueMemory {
     private final Share workers;
     private final Share records;
     private final Share endings;
+    private final Share links;
 
     /** Memory of one queue. */
-    record Accounts(Account tasks, Account workers, Account records, Account endings) {
+    record Accounts(
+            Account tasks, Account workers, Account records, Account endings, Account links) {
         void close() {
-            List.of(tasks, workers, records, endings)
+            List.of(tasks, workers, records, endings, links)
                     .forEach(account -> account.add(-account.usedBytes));
         }
     }
@@ -65,12 +67,17 @@ public final class QueueMemory {
     public QueueMemory(long maxBytes) {
         tasks = new Share(maxBytes / 16 * 9);
         workers = new Share(maxBytes / 16);
-        records = new Share(maxBytes / 32 * 7);
+        records = new Share(maxBytes / 64 * 13);
         endings = new Share(maxBytes / 32);
+        links = new Share(maxBytes / 64);
     }
 
     public long usedBytes() {
-        return tasks.usedBytes + workers.usedBytes + records.usedBytes + endings.usedBytes;
+        return tasks.usedBytes
+                + workers.usedBytes
+                + records.usedBytes
+                + endings.usedBytes
+                + links.usedBytes;
     }
 
     Accounts open() {
@@ -78,7 +85,8 @@ public final class QueueMemory {
                 new Account(tasks),
                 new Account(workers),
                 new Account(records),
-                new Account(endings));
+                new Account(endings),
+                new Account(links));
     }
 
     static LogFailure exceeded(String what, String remedy) {

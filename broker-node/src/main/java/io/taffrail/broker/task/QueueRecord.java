@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.task;
 
+import com.google.common.primitives.ImmutableLongArray;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.model.LogPosition;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /** Record of a queue in the coordinator's log. An empty value deletes its key. */
@@ -27,7 +27,7 @@ public sealed interface QueueRecord {
     record OfLastDue(String queue, PartitionId partition, Optional<Mark> value)
             implements QueueRecord {}
 
-    record OfSkip(String queue, PartitionId partition, long offset, OptionalInt leaderEpoch)
+    record OfSkip(String queue, PartitionId partition, long offset, Optional<Skip> value)
             implements QueueRecord {}
 
     record OfHistoryStart(String queue, PartitionId partition, OptionalLong offset)
@@ -35,6 +35,11 @@ public sealed interface QueueRecord {
 
     /** Page of {@link Endings}. Nobody changes its bits. */
     record OfEndings(String queue, PartitionId partition, long number, Optional<BitSet> value)
+            implements QueueRecord {}
+
+    /** Page of {@link LetterLinks}. */
+    record OfLinks(
+            String queue, PartitionId partition, long number, Optional<ImmutableLongArray> value)
             implements QueueRecord {}
 
     /**

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.task;
 
+import com.google.common.primitives.ImmutableLongArray;
 import io.taffrail.broker.group.PartitionId;
 import java.util.BitSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -29,10 +29,11 @@ public final class QueueTable {
     static final class Parts {
         final SortedMap<Integer, QueueRecord.Page> pages = new TreeMap<>();
         final SortedMap<Integer, QueueRecord.Marks> ranges = new TreeMap<>();
-        final SortedMap<Long, Integer> skips = new TreeMap<>();
+        final SortedMap<Long, Skip> skips = new TreeMap<>();
         Optional<Mark> lastDue = Optional.empty();
         final SortedMap<Long, BitSet> endings = new TreeMap<>();
         OptionalLong historyStart = OptionalLong.empty();
+        final SortedMap<Long, ImmutableLongArray> links = new TreeMap<>();
 
         /** Adds the records that delete all but the skips. */
         void deleteTasks(String queue, PartitionId partition, List<QueueRecord> records) {
@@ -50,6 +51,12 @@ public final class QueueTable {
                             number ->
                                     records.add(
                                             new QueueRecord.OfRange(
+                                                    queue, partition, number, Optional.empty())));
+            links.keySet()
+                    .forEach(
+                            number ->
+                                    records.add(
+                                            new QueueRecord.OfLinks(
                                                     queue, partition, number, Optional.empty())));
             lastDue.ifPresent(
                     any ->
@@ -85,11 +92,13 @@ public final class QueueTable {
                     .endings
                     .compute(page.number(), (key, before) -> page.value().orElse(null));
         } else if (record instanceof QueueRecord.OfSkip skip) {
-            Map<Long, Integer> skips = stored.of(skip.partition()).skips;
-            skip.leaderEpoch()
-                    .ifPresentOrElse(
-                            epoch -> skips.put(skip.offset(), epoch),
-                            () -> skips.remove(skip.offset()));
+            stored.of(skip.partition())
+                    .skips
+                    .compute(skip.offset(), (key, before) -> skip.value().orElse(null));
+        } else if (record instanceof QueueRecord.OfLinks page) {
+            stored.of(page.partition())
+                    .links
+                    .compute(page.number(), (key, before) -> page.value().orElse(null));
         }
     }
 

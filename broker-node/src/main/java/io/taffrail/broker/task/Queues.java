@@ -111,7 +111,7 @@ public final class Queues {
                         queue.start(partition, start, OptionalLong.empty(), Map.of()));
         deadEnds.forEach(
                 (partition, end) -> {
-                    Map<Long, Integer> skips = left.skips(name, partition);
+                    Map<Long, Skip> skips = left.skips(name, partition);
                     LogPosition start = left.take(name, partition, end);
                     queue.start(partition, start, OptionalLong.of(start.offset()), skips);
                 });

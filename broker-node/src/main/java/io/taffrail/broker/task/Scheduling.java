@@ -46,7 +46,7 @@ final class Scheduling {
             table.expireReplaced(lane, record.offset());
             lane.schedule.add(record);
         }
-        table.countCompacted(lane, record.offset());
+        table.totals().countCompacted(lane, record.offset());
         lane.advance(record.next());
         table.markChanged(lane);
     }

@@ -2,19 +2,20 @@
 package io.taffrail.broker.task;
 
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.model.LogPosition;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 
 /**
- * Records ahead of a lane's cursor that it must pass, because an operator has ended them or made
- * tasks of them (Q21).
+ * Records ahead of a lane's cursor that it must pass: an operator has ended them or made tasks of
+ * them, or a redrive had finished them before it was ended (Q21).
  */
 final class Skips {
     /** Estimate of the heap of one. */
@@ -22,10 +23,11 @@ final class Skips {
 
     private final QueueMemory.Account memory;
 
-    /** Leader epochs by offset. A skip does not apply to a record that has replaced its own. */
-    private final NavigableMap<Long, Integer> epochs = new TreeMap<>();
+    /** Skips by their first offsets. */
+    private final NavigableMap<Long, Skip> skips = new TreeMap<>();
 
     private final Set<Long> added = new TreeSet<>();
+    private final Set<Long> addedRuns = new TreeSet<>();
     private final Set<Long> revoked = new TreeSet<>();
 
     Skips(QueueMemory.Account memory) {
@@ -33,75 +35,137 @@ final class Skips {
     }
 
     /** Takes skips that the log has. */
-    void restore(Map<Long, Integer> stored) {
-        epochs.putAll(stored);
+    void restore(Map<Long, Skip> stored) {
+        skips.putAll(stored);
         memory.add((long) BYTES * stored.size());
     }
 
-    Map<Long, Integer> all() {
-        return Collections.unmodifiableMap(epochs);
+    Map<Long, Skip> all() {
+        return Collections.unmodifiableMap(skips);
     }
 
     /** Returns the offset after the last skip, or 0. */
     long endOffset() {
-        return epochs.isEmpty() ? 0 : epochs.lastKey() + 1;
+        return skips.isEmpty() ? 0 : endOf(skips.lastEntry());
+    }
+
+    private static long endOf(Map.Entry<Long, Skip> skip) {
+        return skip.getKey() + skip.getValue().length();
     }
 
     boolean isEmpty() {
-        return epochs.isEmpty();
+        return skips.isEmpty();
+    }
+
+    private Optional<Map.Entry<Long, Skip>> at(long offset) {
+        return Optional.ofNullable(skips.floorEntry(offset)).filter(skip -> offset < endOf(skip));
     }
 
     boolean has(long offset) {
-        return epochs.containsKey(offset);
+        return at(offset).isPresent();
     }
 
     boolean has(long offset, int epoch) {
-        return !epochs.isEmpty() && Objects.equals(epochs.get(offset), epoch);
+        return !skips.isEmpty()
+                && at(offset).filter(skip -> skip.getValue().appliesTo(epoch)).isPresent();
     }
 
     void add(long offset, int epoch) {
-        memory.add(epochs.put(offset, epoch) == null ? BYTES : 0);
-        added.add(offset);
+        revoke(offset);
+        put(offset, new Skip(epoch, 0), added);
+    }
+
+    private void put(long offset, Skip skip, Set<Long> changes) {
+        skips.put(offset, skip);
+        memory.add(BYTES);
+        changes.add(offset);
+    }
+
+    /**
+     * Replaces the skips between the first unfinished record and the cursor with runs of all
+     * others.
+     *
+     * @param unfinished leader epochs by offset. At least one is given, and all are below the
+     *     cursor
+     */
+    void addAllBut(NavigableMap<Long, Integer> unfinished, LogPosition cursor) {
+        long first = at(unfinished.firstKey()).map(Map.Entry::getKey).orElse(unfinished.firstKey());
+        Map<Long, Skip> former = skips.subMap(first, cursor.offset());
+        int lastEpoch =
+                cursor.leaderEpoch()
+                        .orElse(
+                                former.values().stream()
+                                        .map(Skip::leaderEpoch)
+                                        .reduce(unfinished.lastEntry().getValue(), Math::max));
+        // The cursor may be inside a run from an earlier redrive, which then goes on.
+        Optional<Map.Entry<Long, Skip>> ahead =
+                at(cursor.offset() - 1).filter(run -> run.getValue().leaderEpoch() >= lastEpoch);
+        List.copyOf(former.keySet()).forEach(this::revoke);
+        long from = unfinished.firstKey();
+        for (Map.Entry<Long, Integer> each : unfinished.entrySet()) {
+            addRun(from, each.getKey(), each.getValue());
+            from = each.getKey() + 1;
+        }
+        addRun(
+                from,
+                ahead.map(Skips::endOf).orElse(cursor.offset()),
+                ahead.map(run -> run.getValue().leaderEpoch()).orElse(lastEpoch));
+    }
+
+    private void addRun(long from, long until, int epoch) {
+        if (from < until) {
+            revoke(from);
+            put(from, new Skip(epoch, until - from), addedRuns);
+        }
     }
 
     /** Lets a record count again, because its task is dropped unfinished. */
     void revoke(long offset) {
-        if (epochs.remove(offset) != null) {
+        if (skips.remove(offset) != null) {
             memory.add(-BYTES);
             added.remove(offset);
+            addedRuns.remove(offset);
             revoked.add(offset);
         }
     }
 
     /**
-     * Adds the records of {@link #revoke}. They precede all others, so that no skip outlasts its
-     * task.
+     * Adds the records that precede all others: new runs, before the skips that they replace are
+     * deleted and the cursor moves back, and then those of {@link #revoke}, so that no skip
+     * outlasts its task.
      */
-    void takeRevoked(String queue, PartitionId partition, List<QueueRecord> records) {
-        revoked.forEach(
-                offset ->
-                        records.add(
-                                new QueueRecord.OfSkip(
-                                        queue, partition, offset, OptionalInt.empty())));
-        revoked.clear();
+    void takeFirst(String queue, PartitionId partition, List<QueueRecord> records) {
+        revoked.removeAll(addedRuns);
+        take(addedRuns, offset -> Optional.of(skips.get(offset)), queue, partition, records);
+        take(revoked, any -> Optional.empty(), queue, partition, records);
     }
 
-    /** Adds the records of new skips. They follow the pages, for the same reason. */
+    /** Adds the records of new single skips. They follow the pages, so that none lacks its task. */
     void takeAdded(String queue, PartitionId partition, List<QueueRecord> records) {
-        added.forEach(
+        take(added, offset -> Optional.of(skips.get(offset)), queue, partition, records);
+    }
+
+    private static void take(
+            Set<Long> offsets,
+            Function<Long, Optional<Skip>> value,
+            String queue,
+            PartitionId partition,
+            List<QueueRecord> records) {
+        offsets.forEach(
                 offset ->
                         records.add(
                                 new QueueRecord.OfSkip(
-                                        queue,
-                                        partition,
-                                        offset,
-                                        OptionalInt.of(epochs.get(offset)))));
-        added.clear();
+                                        queue, partition, offset, value.apply(offset))));
+        offsets.clear();
     }
 
     /** Removes the skips below an offset. Their records follow the cursor that has passed them. */
     void takePassed(String queue, PartitionId partition, long offset, List<QueueRecord> records) {
-        List.copyOf(epochs.headMap(offset).keySet()).forEach(this::revoke);
-        takeRevoked(queue, partition, records);
+        skips.headMap(offset).entrySet().stream()
+                .filter(skip -> endOf(skip) <= offset)
+                .map(Map.Entry::getKey)
+                .toList()
+                .forEach(this::revoke);
+        takeFirst(queue, partition, records);
     }
 }

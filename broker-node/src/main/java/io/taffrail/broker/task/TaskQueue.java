@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -82,6 +83,7 @@ public final class TaskQueue {
     /** Takes a partition from the log. Tasks that do not count there are deleted (Q1, Q13). */
     void restore(PartitionId partition, Cursor cursor, QueueTable.Parts parts, Moment now) {
         table.endings().restore(partition, parts);
+        table.links().restore(partition, parts.links);
         Lane lane = add(new Lane(partition, cursor, true, memory.tasks()));
         lane.skips.restore(parts.skips);
         SortedMap<Long, Runnable> steps = new TreeMap<>();
@@ -112,7 +114,7 @@ public final class TaskQueue {
             PartitionId partition,
             LogPosition position,
             OptionalLong limit,
-            Map<Long, Integer> skips) {
+            Map<Long, Skip> skips) {
         Lane lane =
                 add(
                         new Lane(
@@ -254,23 +256,38 @@ public final class TaskQueue {
         }
     }
 
-    /** Returns the next dead letters, once all earlier ones have had their {@link #onBurial}. */
+    /**
+     * Returns the next dead letters, once all earlier ones have had their {@link #onBuried} or
+     * {@link #onUnburied}.
+     */
     public List<DeadLetter> takeDeadLetters() {
         List<DeadLetter> letters = burials == 0 ? table.takeDeadLetters(BURIED_BYTES) : List.of();
         burials += letters.size();
         return letters;
     }
 
-    /** Finishes a task whose dead letter is committed, or tries again after a failure (Q10). */
-    public void onBurial(TaskId id, Optional<LogFailure> failure) {
-        burials--;
-        Optional.ofNullable(table.lanes().get(id.partition()))
-                .map(lane -> lane.open.get(id.offset()))
-                .filter(task -> task.state == State.DYING && task.inTransit)
+    /** Finishes a task whose dead letter is committed at an offset (Q10). */
+    public void onBuried(TaskId id, long letterOffset) {
+        endBurial(id)
                 .ifPresent(
-                        task ->
-                                failure.ifPresentOrElse(
-                                        why -> buryAgain(task, why), () -> table.onBuried(task)));
+                        task -> {
+                            if (scheduling.mayMark()) {
+                                table.links().put(id.partition(), id.offset(), letterOffset);
+                            }
+                            table.onBuried(task);
+                        });
+    }
+
+    /** Tries again later to store the dead letter of a task. */
+    public void onUnburied(TaskId id, LogFailure why) {
+        endBurial(id).ifPresent(task -> buryAgain(task, why));
+    }
+
+    private Optional<Task> endBurial(TaskId id) {
+        burials--;
+        return Optional.ofNullable(table.lanes().get(id.partition()))
+                .map(lane -> lane.open.get(id.offset()))
+                .filter(task -> task.state == State.DYING && task.inTransit);
     }
 
     private void buryAgain(Task task, LogFailure why) {
@@ -357,13 +374,24 @@ public final class TaskQueue {
                         });
     }
 
-    /** Lets the dead letters that a redrive has not finished wait for another one. */
+    /**
+     * Lets the dead letters that a redrive has not finished wait for another one. Below feature
+     * level 5, all after the first of them do.
+     */
     public void endRedrive() {
         for (QueueFigures.Partition each : partitions()) {
             if (each.cursor().limit().isPresent()
                     && (each.open() > 0
                             || each.unfinishedOffset() < each.cursor().limit().getAsLong())) {
+                Lane lane = table.lanes().get(each.id());
+                NavigableMap<Long, Integer> unfinished = new TreeMap<>();
+                lane.open
+                        .headMap(lane.offset())
+                        .forEach((offset, task) -> unfinished.put(offset, task.leaderEpoch));
                 reset(each.id(), new LogPosition(each.unfinishedOffset(), OptionalInt.empty()));
+                if (scheduling.mayMark() && !unfinished.isEmpty()) {
+                    lane.skips.addAllBut(unfinished, each.cursor().position());
+                }
             }
         }
     }
@@ -380,7 +408,7 @@ public final class TaskQueue {
         present.addAll(ofDeadTopic);
         for (Lane lane : List.copyOf(table.lanes().values())) {
             if (isConfirmed && !present.contains(lane.partition)) {
-                table.countDeleted(lane, lane.seen().endOffset().orElse(0));
+                table.totals().countDeleted(lane, lane.seen().endOffset().orElse(0));
                 table.expire(lane, 0, Long.MAX_VALUE);
                 remove(lane);
             }
@@ -404,6 +432,10 @@ public final class TaskQueue {
     }
 
     private void remove(Lane lane) {
+        if (lane.takesLetters()) {
+            table.links().forgetBelow(Long.MAX_VALUE);
+        }
+        table.links().forget(lane.partition);
         feeding.end(lane);
         table.remove(lane);
         removed.add(lane);
@@ -435,6 +467,7 @@ public final class TaskQueue {
         }
         removed.clear();
         table.endings().takeRecords(name, records);
+        table.links().takeRecords(name, records);
         List<Lane> changed = table.takeChanged();
         changed.forEach(lane -> lane.takeCancellation(name, records));
         changed.forEach(lane -> lane.takeRecords(name, records));
@@ -446,6 +479,7 @@ public final class TaskQueue {
      */
     List<Lane> takeDeletion(List<QueueRecord> records) {
         endRedrive();
+        table.links().forgetBelow(Long.MAX_VALUE);
         takeRecords(records);
         records.add(new QueueRecord.OfQueue(name, Optional.empty()));
         List<Lane> left = new ArrayList<>();

@@ -29,12 +29,11 @@ final class TaskTable {
     private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
     private final TaskLists lists = new TaskLists();
     private final Endings endings;
+    private final Totals totals;
+    private final LetterLinks links;
     private final Set<Lane> changed = new LinkedHashSet<>();
     private QueueSettings settings;
-    private long dead;
-    private long expired;
-    private long deadExpired;
-    private long cancelled;
+
     private Controls controls;
 
     private long wallMs;
@@ -44,16 +43,22 @@ final class TaskTable {
         this.workers = workers;
         this.endings = new Endings(memory.endings());
         this.settings = entry.settings();
-        this.dead = entry.dead();
-        this.expired = entry.expired();
-        this.deadExpired = entry.deadExpired();
-        this.cancelled = entry.cancelled();
+        this.totals = new Totals(entry, endings);
+        this.links = new LetterLinks(memory.links());
         this.controls = entry.controls();
         this.wallMs = wallMs;
     }
 
     QueueRecord.Entry entry() {
-        return new QueueRecord.Entry(settings, dead, expired, deadExpired, cancelled, controls);
+        return totals.entryWith(settings, controls);
+    }
+
+    LetterLinks links() {
+        return links;
+    }
+
+    Totals totals() {
+        return totals;
     }
 
     Endings endings() {
@@ -169,7 +174,7 @@ final class TaskTable {
         State state = record.defect().isPresent() ? State.DYING : State.WAITING;
         long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
         expireReplaced(lane, record.offset());
-        countCompacted(lane, record.offset());
+        totals.countCompacted(lane, record.offset());
         Task task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
         record.defect().ifPresent(why -> explain(task, why));
         task.appendTimeMs = record.appendTimeMs();
@@ -314,7 +319,7 @@ final class TaskTable {
     }
 
     void expireScheduled(Lane lane, long from, long until) {
-        countExpired(lane.schedule.remove(from, until));
+        totals.countExpired(lane.schedule.remove(from, until));
         markChanged(lane);
     }
 
@@ -327,36 +332,11 @@ final class TaskTable {
         lane.schedule.remove(0, Long.MAX_VALUE);
     }
 
-    void onCancelled() {
-        cancelled++;
-    }
-
     /** Removes tasks whose records are gone, and counts them (Q12). */
     void expire(Collection<Task> tasks) {
-        countExpired(tasks.size());
+        totals.countExpired(tasks.size());
         tasks.forEach(task -> endings.put(task.lane.partition, task.offset, Job.State.FINISHED));
         drop(tasks);
-    }
-
-    /**
-     * Counts the offsets without records that a cursor is about to pass, if jobs may have had them.
-     */
-    void countCompacted(Lane lane, long untilOffset) {
-        long gone = lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow()));
-        if (gone > 0) {
-            countExpired(gone);
-            endings.forgetBelow(lane.partition, untilOffset);
-        }
-    }
-
-    /** Counts the unread records and the dead letters below an offset, because they are gone. */
-    void countDeleted(Lane lane, long untilOffset) {
-        countExpired(lane.unreadBelow(untilOffset));
-        deadExpired += lane.deadLettersBelow(untilOffset);
-    }
-
-    private void countExpired(long offsets) {
-        expired += offsets;
     }
 
     // Attempts
@@ -568,7 +548,7 @@ final class TaskTable {
     }
 
     void onBuried(Task task) {
-        dead++;
+        totals.countDead();
         endings.put(task.lane.partition, task.offset, Job.State.FINISHED);
         finish(task);
     }

@@ -7,6 +7,7 @@ import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.produce.OwnAppends;
 import io.taffrail.broker.task.DeadLetter;
 import io.taffrail.broker.task.Grant;
 import io.taffrail.broker.task.QueueSettings;
@@ -67,7 +68,8 @@ class LetterRoutesTest {
                         routes,
                         (partition, batch) -> {
                             appended.add(batch.recordCount());
-                            return CompletableFuture.completedFuture(Optional.empty());
+                            return CompletableFuture.completedFuture(
+                                    new OwnAppends.Result(0, Optional.empty()));
                         },
                         Runnable::run,
                         Clock.SYSTEM);

@@ -22,7 +22,7 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Scheduled jobs, and an operator's changes of single ones (Q18 to Q25). */
+/** Scheduled jobs, and an operator's changes of single ones (Q18 to Q26). */
 class JobsTest {
     private static final long HOUR_MS = 3_600_000;
     private static final long KEY = 7;
@@ -250,7 +250,7 @@ class JobsTest {
         Stream.concat(driver.log.stream(), driver.queues.takeRecords().stream())
                 .forEach(table::apply);
         QueueTable.Parts left = table.queues().get(QueueDriver.QUEUE).of(driver.topic.id);
-        assertThat(List.of(left.ranges, left.skips, left.pages, left.endings))
+        assertThat(List.of(left.ranges, left.skips, left.pages, left.endings, left.links))
                 .allMatch(Map::isEmpty);
         assertThat(left.lastDue).isEmpty();
         assertThat(left.historyStart).isEmpty();
@@ -562,5 +562,135 @@ class JobsTest {
         driver.failOver();
 
         assertThat(states(driver.topic)).containsExactly(State.DONE, State.CANCELLED);
+    }
+
+    private Client withDeadLetters(int count) {
+        Client worker = driver.join(40);
+        for (int i = 0; i < count; i++) {
+            driver.append(0);
+            worker.settle(new Outcome.Reject("no"));
+        }
+        return worker;
+    }
+
+    private void redrive() {
+        driver.queue().redrive(driver.deadTopic.id, driver.deadTopic.endOffset());
+        driver.run();
+    }
+
+    /**
+     * Ends a redrive of seven letters, of which 1 and 4 are unfinished, and 5 is discarded. Returns
+     * where its records begin in the log.
+     */
+    private int endARedrive(Client worker) {
+        take(Action.DISCARD, driver.deadTopic, 5);
+        redrive();
+        for (long offset : List.copyOf(worker.offsets())) {
+            worker.settle(
+                    offset == 1 || offset == 4
+                            ? new Outcome.Postpone(OptionalLong.of(HOUR_MS))
+                            : DONE);
+        }
+        int before = driver.log.size();
+        driver.queue().endRedrive();
+        driver.run();
+        return before;
+    }
+
+    @Test
+    void theEndOfARedriveReturnsOnlyItsUnfinishedLetters() {
+        Client worker = withDeadLetters(7);
+        endARedrive(worker);
+        driver.failOver();
+
+        assertThat(states(driver.deadTopic))
+                .containsExactly(
+                        State.DONE,
+                        State.DEAD,
+                        State.DONE,
+                        State.DONE,
+                        State.DEAD,
+                        State.DISCARDED,
+                        State.DONE);
+        redrive();
+        assertThat(worker.offsets()).containsExactly(1L, 4L);
+
+        worker.settle(new Outcome.Postpone(OptionalLong.of(HOUR_MS)));
+        worker.settle(DONE);
+        driver.queue().endRedrive();
+        redrive();
+        assertThat(worker.offsets()).containsExactly(1L);
+    }
+
+    @Test
+    void noFinishedLetterReturnsWhereverTheWriteOfThatEndBreaks() {
+        for (int kept = 0; kept <= 8; kept++) {
+            driver = begin(false, 64 << 20);
+            Client worker = withDeadLetters(7);
+            int before = endARedrive(worker);
+            assertThat(driver.log.size() - before).isLessThanOrEqualTo(8);
+            failOverWithRecords(before + kept);
+
+            driver.queue().endRedrive();
+            redrive();
+
+            assertThat(worker.offsets()).as("with %d records", kept).containsExactly(1L, 4L);
+        }
+    }
+
+    @Test
+    void aRedriveThatEndsInsideARunKeepsItsRestWhereverTheWriteBreaks() {
+        for (int kept = 0; kept <= 4; kept++) {
+            driver = begin(false, 64 << 20);
+            Client worker = withDeadLetters(7);
+            endARedrive(worker);
+            driver.queue().redrive(driver.deadTopic.id, 3);
+            driver.run();
+            worker.settle(new Outcome.Postpone(OptionalLong.of(HOUR_MS)));
+            int before = driver.log.size();
+
+            driver.queue().endRedrive();
+            driver.run();
+            failOverWithRecords(before + kept);
+            driver.queue().endRedrive();
+            redrive();
+
+            assertThat(worker.offsets()).as("with %d records", kept).containsExactly(1L, 4L);
+        }
+    }
+
+    private void failOverWithRecords(int count) {
+        driver.log.subList(Math.min(count, driver.log.size()), driver.log.size()).clear();
+        driver.failOver();
+    }
+
+    private OptionalLong letterOf(long offset) {
+        return driver.queue().jobs(driver.now()).letterOf(job(driver.topic, offset));
+    }
+
+    @Test
+    void aJobIsLinkedToItsLastLetterUntilThatIsDeleted() {
+        Client worker = withDeadLetters(2);
+        take(Action.REDRIVE, driver.deadTopic, 0);
+        worker.settle(new Outcome.Reject("again"));
+        driver.failOver();
+
+        assertThat(List.of(letterOf(0), letterOf(1), letterOf(2)))
+                .containsExactly(OptionalLong.of(2), OptionalLong.of(1), OptionalLong.empty());
+
+        driver.queue().onLogStart(driver.deadTopic.id, 3);
+        assertThat(letterOf(0)).isEmpty();
+    }
+
+    @Test
+    void withoutMemoryTheOldestLinksGoAndNoEnding() {
+        driver = begin(false, 512 << 10);
+        driver.append(0);
+        take(Action.CANCEL, driver.topic, 0);
+        withDeadLetters(1_500);
+
+        assertThat(letterOf(1)).isEmpty();
+        assertThat(letterOf(1_500)).hasValue(1_499);
+        assertThat(job(driver.topic, 0).state()).isEqualTo(State.CANCELLED);
     }
 }

@@ -174,9 +174,9 @@ enum QueueBug {
             case RANGES_BEFORE_PAGES -> record instanceof QueueRecord.OfRange;
             case CURSOR_BEFORE_RANGES -> !(record instanceof QueueRecord.OfRange);
             case SKIP_BEFORE_PAGES ->
-                    record instanceof QueueRecord.OfSkip skip && skip.leaderEpoch().isPresent();
+                    record instanceof QueueRecord.OfSkip skip && skip.value().isPresent();
             case SKIP_REMOVED_EARLY ->
-                    record instanceof QueueRecord.OfSkip skip && skip.leaderEpoch().isEmpty();
+                    record instanceof QueueRecord.OfSkip skip && skip.value().isEmpty();
             default -> true;
         };
     }

@@ -218,14 +218,13 @@ final class QueueDriver {
     }
 
     private void bury(DeadLetter letter) {
-        if (!isDeadTopicDown) {
-            letters.add(letter);
-            deadTopic.append(letter.record().keyHash(), now().wallMs(), 0, Optional.empty(), 100);
+        if (isDeadTopicDown) {
+            queue().onUnburied(letter.id(), LogFailure.of(LogError.DISK_FULL, "the disk is full"));
+            return;
         }
-        queue().onBurial(
-                        letter.id(),
-                        Optional.of(LogFailure.of(LogError.DISK_FULL, "the disk is full"))
-                                .filter(any -> isDeadTopicDown));
+        letters.add(letter);
+        deadTopic.append(letter.record().keyHash(), now().wallMs(), 0, Optional.empty(), 100);
+        queue().onBuried(letter.id(), deadTopic.endOffset() - 1);
     }
 
     /** Returns false for a read that waits for records. */

@@ -260,6 +260,9 @@ final class QueueHistory {
                                     ? Long.MAX_VALUE
                                     : deadTopic.endOffset());
         }
+        if (isRough && operator.isPresent() && happens(150)) {
+            endRedrive();
+        }
         if (isRough && happens(200)) {
             reset(partition);
         }
@@ -282,6 +285,14 @@ final class QueueHistory {
         }
         if (figures(partition.id).cursor().generation().equals(generation)) {
             answers.add(() -> ledger.onResetStored(partition.id, offset));
+        }
+    }
+
+    private void endRedrive() {
+        queue().endRedrive();
+        write();
+        if (happens(2)) {
+            failOver();
         }
     }
 
@@ -431,15 +442,11 @@ final class QueueHistory {
             ledger.onDeadLetter(letter);
             deadTopic.append(0, ms, 0, Optional.empty(), 100);
         }
-        queue().onBurial(
-                        letter.id(),
-                        Optional.of(OUTAGE)
-                                .filter(
-                                        any ->
-                                                fails
-                                                        && bug
-                                                                != QueueBug
-                                                                        .FINISHED_BEFORE_THE_APPEND));
+        if (fails && bug != QueueBug.FINISHED_BEFORE_THE_APPEND) {
+            queue().onUnburied(letter.id(), OUTAGE);
+        } else {
+            queue().onBuried(letter.id(), Math.max(0, deadTopic.endOffset() - 1));
+        }
     }
 
     // The workers

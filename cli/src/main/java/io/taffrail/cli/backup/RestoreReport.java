@@ -49,7 +49,7 @@ record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Pla
                                     Plural.of(plan.users(), "user"),
                                     Plural.of(plan.rules(), "rule")));
             err.println(
-                    "Later offsets are used again, so offsets and names of jobs that programs have stored since then will mean other records.");
+                    "Later offsets are used again, so offsets and names of jobs that programs have stored since then will mean other records. Give a job's key with such a name.");
             err.println(
                     request.takeOver()
                             ? "This cluster takes over from the cluster %s."

@@ -18,7 +18,13 @@ final class EndedRedrive {
             }
         }
         String text =
-                "warning: this ends a redrive, so up to %d more records are dead letters again; up to %d of them have finished, and the next redrive repeats them";
-        return returning == 0 ? Optional.empty() : Optional.of(text.formatted(returning, finished));
+                "warning: this ends a redrive, so up to %d unfinished records are dead letters again"
+                        .formatted(returning - finished);
+        String repeated =
+                finished <= 0
+                        ? ""
+                        : ". Below feature level 5, so are up to %d finished ones"
+                                .formatted(finished);
+        return returning == 0 ? Optional.empty() : Optional.of(text + repeated);
     }
 }

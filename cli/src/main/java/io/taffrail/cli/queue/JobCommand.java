@@ -49,6 +49,13 @@ abstract class JobCommand implements Callable<Integer> {
             description = "One or more jobs. " + JobName.FORM)
     private List<TaskName> jobs;
 
+    @Option(
+            names = {"-k", "--key"},
+            paramLabel = "K",
+            description =
+                    "Change a job only if it has this key. After a restore, a stored name may mean another job.")
+    private String key;
+
     @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
     private boolean dryRun;
 
@@ -93,7 +100,8 @@ abstract class JobCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        return new Change(queue, action, jobs, dryRun).make(connection, output, streams);
+        return new Change(queue, action, JobName.withKey(jobs, key), dryRun)
+                .make(connection, output, streams);
     }
 
     /** Action on some jobs. */

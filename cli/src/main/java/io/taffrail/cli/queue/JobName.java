@@ -2,12 +2,18 @@
 package io.taffrail.cli.queue;
 
 import io.taffrail.client.admin.TaskName;
+import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /** Converter for the name of a job. */
 final class JobName implements ITypeConverter<TaskName> {
     static final String FORM = "A job is TOPIC/PARTITION/OFFSET, such as emails/0/42.";
+
+    /** Returns the names with a key that their jobs must have, if one is given. */
+    static List<TaskName> withKey(List<TaskName> jobs, String key) {
+        return key == null ? jobs : jobs.stream().map(job -> job.withKey(key)).toList();
+    }
 
     @Override
     public TaskName convert(String text) {

@@ -17,8 +17,11 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /** {@code taffrail queue redrive}. */
 @Command(
@@ -32,6 +35,7 @@ final class RedriveCommand implements Callable<Integer> {
     private final Connection connection;
 
     @Mixin private OutputOption output;
+    @Spec private CommandSpec spec;
 
     @Parameters(paramLabel = "QUEUE", converter = GroupName.class, description = "The queue.")
     private String queue;
@@ -42,6 +46,12 @@ final class RedriveCommand implements Callable<Integer> {
             converter = JobName.class,
             description = "Run only this dead letter, at once. Can be repeated. " + JobName.FORM)
     private List<TaskName> jobs = List.of();
+
+    @Option(
+            names = {"-k", "--key"},
+            paramLabel = "K",
+            description = "With --task: run a job only if it has this key.")
+    private String key;
 
     @Option(names = "--dry-run", description = "Check and show the change, but do not make it.")
     private boolean dryRun;
@@ -54,8 +64,12 @@ final class RedriveCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (!jobs.isEmpty()) {
-            return new JobCommand.Change(queue, TaskCalls.Action.REDRIVE, jobs, dryRun)
+            return new JobCommand.Change(
+                            queue, TaskCalls.Action.REDRIVE, JobName.withKey(jobs, key), dryRun)
                     .make(connection, output, streams);
+        }
+        if (key != null) {
+            throw new ParameterException(spec.commandLine(), "--key needs --task");
         }
         Reply<Redriven> letters = connection.ask(admin -> admin.queues().redrive(queue, dryRun));
         if (output.json()) {

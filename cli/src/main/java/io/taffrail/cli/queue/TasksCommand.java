@@ -82,7 +82,7 @@ final class TasksCommand implements Callable<Integer> {
             names = {"-k", "--key"},
             paramLabel = "K",
             description =
-                    "Show the jobs with this key, in any state. A broker reads the whole topic for that.")
+                    "Show the jobs with this key, in any state. Without JOB, a broker reads the whole topic for that.")
     private String key;
 
     TasksCommand(Streams streams, Connection connection) {
@@ -106,7 +106,7 @@ final class TasksCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (key != null) {
+        if (key != null && jobs.isEmpty()) {
             return findByKey();
         }
         if (!jobs.isEmpty() && (!states.isEmpty() || limit != null)) {
@@ -124,7 +124,8 @@ final class TasksCommand implements Callable<Integer> {
                     connection.ask(
                             admin -> admin.tasks().list(queue, Set.copyOf(states), most + 1)));
         }
-        for (List<TaskName> some : Lists.partition(jobs, TaskCalls.MAX_NAMED)) {
+        for (List<TaskName> some :
+                Lists.partition(JobName.withKey(jobs, key), TaskCalls.MAX_NAMED)) {
             found.addAll(connection.ask(admin -> admin.tasks().describe(queue, some)));
         }
         boolean hasMore = jobs.isEmpty() && found.size() > most;
@@ -139,9 +140,8 @@ final class TasksCommand implements Callable<Integer> {
     }
 
     private int findByKey() throws IOException {
-        if (!jobs.isEmpty() || !states.isEmpty() || limit != null) {
-            throw new ParameterException(
-                    spec.commandLine(), "--key excludes JOB, --state and --limit");
+        if (!states.isEmpty() || limit != null) {
+            throw new ParameterException(spec.commandLine(), "--key excludes --state and --limit");
         }
         write(
                 connection.ask(
@@ -156,11 +156,20 @@ final class TasksCommand implements Callable<Integer> {
             return;
         }
         Table table =
-                new Table("JOB", "STATE", "ATTEMPTS", "DUE", "WORKER", "DEAD LETTER", "LAST ERROR");
-        table.omitIfEmpty("DUE", "WORKER", "DEAD LETTER", "LAST ERROR");
+                new Table(
+                        "JOB",
+                        "KEY",
+                        "STATE",
+                        "ATTEMPTS",
+                        "DUE",
+                        "WORKER",
+                        "DEAD LETTER",
+                        "LAST ERROR");
+        table.omitIfEmpty("KEY", "DUE", "WORKER", "DEAD LETTER", "LAST ERROR");
         for (TaskDescription job : Reply.values(found)) {
             table.row(
                     job.name(),
+                    job.keyText(),
                     QueueTables.word(job.state()),
                     TaskState.unfinished().contains(job.state()) ? job.attempts() : "",
                     job.due().map(due -> due.truncatedTo(ChronoUnit.SECONDS).toString()).orElse(""),

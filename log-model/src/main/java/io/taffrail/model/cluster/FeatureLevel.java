@@ -131,7 +131,7 @@ public final class FeatureLevel {
     /** Level at which a queue reserves its next records for workers (Q17). */
     public static final int RESERVED_TASKS = 5;
 
-    /** Level at which a queue stores schedules, skips, controls and endings (Q18 to Q25). */
+    /** Level at which a queue stores schedules, skips, controls and endings (Q18 to Q26). */
     public static final int SINGLE_JOBS = 5;
 
     /** Level at which a queue stores the length of each pause, beside its end (Q9). */

@@ -12,6 +12,7 @@ import java.util.Optional;
  * @param lastError reason for its last failure, or an empty text
  * @param worker name of the worker that holds it, or an empty text
  * @param letter place of its dead letter, if it is one or was redriven from one
+ * @param keyText beginning of its key, for people. Empty in a list of unfinished jobs
  */
 public record TaskDescription(
         TaskName name,
@@ -20,4 +21,5 @@ public record TaskDescription(
         Optional<Instant> due,
         String lastError,
         String worker,
-        Optional<TaskName> letter) {}
+        Optional<TaskName> letter,
+        String keyText) {}

@@ -1,18 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.RecordMetadata;
+import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
  * Name of a job in a work queue: the place of its record. Its text is {@code
  * TOPIC/PARTITION/OFFSET}.
+ *
+ * @param key key without which the job counts as absent; see {@link #withKey(String)}
  */
-public record TaskName(PartitionRef partition, long offset) {
+public record TaskName(PartitionRef partition, long offset, Optional<ByteBuffer> key) {
     private static final Pattern TEXT = Pattern.compile("([^/]+)/([0-9]{1,9})/([0-9]{1,18})");
     private static final Pattern LOGGED = Pattern.compile("([^/]+)-([0-9]{1,9})@([0-9]{1,18})");
+
+    /** Creates a name that means the job at this place, with any key. */
+    public TaskName(PartitionRef partition, long offset) {
+        this(partition, offset, Optional.empty());
+    }
+
+    /**
+     * Returns a name that means no job with another key. Use it for a name that you have stored,
+     * because a restore uses offsets again.
+     */
+    public TaskName withKey(String key) {
+        return withKey(key.getBytes(UTF_8));
+    }
+
+    /** Does the same for a binary key. */
+    public TaskName withKey(byte[] key) {
+        return new TaskName(
+                partition, offset, Optional.of(ByteBuffer.wrap(key.clone()).asReadOnlyBuffer()));
+    }
 
     /** Returns the name of the job that was sent with this result. */
     public static TaskName of(RecordMetadata sent) {

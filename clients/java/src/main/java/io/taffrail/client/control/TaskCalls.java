@@ -172,11 +172,13 @@ public final class TaskCalls {
     }
 
     private static io.taffrail.api.v1.TaskName toProto(TaskName name) {
-        return io.taffrail.api.v1.TaskName.newBuilder()
-                .setTopic(name.partition().topic())
-                .setPartition(name.partition().partition())
-                .setOffset(name.offset())
-                .build();
+        io.taffrail.api.v1.TaskName.Builder proto =
+                io.taffrail.api.v1.TaskName.newBuilder()
+                        .setTopic(name.partition().topic())
+                        .setPartition(name.partition().partition())
+                        .setOffset(name.offset());
+        name.key().ifPresent(key -> proto.setKey(ByteString.copyFrom(key.duplicate())));
+        return proto.build();
     }
 
     private static TaskName name(io.taffrail.api.v1.TaskName name) {
@@ -201,6 +203,7 @@ public final class TaskCalls {
                         : Optional.empty(),
                 job.getLastError(),
                 job.getWorker(),
-                job.hasLetter() ? Optional.of(name(job.getLetter())) : Optional.empty());
+                job.hasLetter() ? Optional.of(name(job.getLetter())) : Optional.empty(),
+                job.getKeyText());
     }
 }

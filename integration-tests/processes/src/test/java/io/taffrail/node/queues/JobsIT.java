@@ -352,6 +352,64 @@ class JobsIT {
     }
 
     @Test
+    void aJobIsFoundBehindMoreLettersThanASearchReads() throws Exception {
+        for (int i = 0; i < 80; i++) {
+            send(ProducerRecord.of(name + ".dead", new byte[900_000]).withPartition(0));
+        }
+        TaskName job = send(record("new"));
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+            assertThat(await(admin.redriveTask(name, job)).changed()).isTrue();
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+            assertThat(await(admin.redriveTask(name, job)).changed()).isTrue();
+            settle(SettleRequest.newBuilder().addDone(worker.next().getId()));
+
+            assertThat(describe(job).state()).isEqualTo(TaskState.DONE);
+        }
+    }
+
+    @Test
+    void aNameWithAKeyMeansNoOtherJob() throws Exception {
+        TaskName job = send(ProducerRecord.of(name, "bob", "mail").withPartition(0));
+
+        assertThat(describe(job.withKey("ada")).state()).isEqualTo(TaskState.ABSENT);
+        assertThat(queue("cancel", job, "--key", "ada").out()).contains("no job with this key");
+        assertThat(queue("tasks", job).out()).contains("bob", "unread");
+
+        try (WorkCall worker = work(1)) {
+            reject(worker.next());
+            awaitState(job, TaskState.DEAD);
+        }
+        new Taffrail(folder, process.api())
+                .runHere("topic", "trim", name, "--partition", "0", "--before", "1")
+                .requireDone();
+
+        assertThat(await(admin.discardTask(name, job.withKey("ada"))).changed()).isFalse();
+        assertThat(describe(job).keyText()).isEqualTo("bob");
+        assertThat(await(admin.discardTask(name, job.withKey("bob"))).changed()).isTrue();
+        assertThat(describe(job).state()).isEqualTo(TaskState.DISCARDED);
+    }
+
+    @Test
+    void theLetterOfAFormerTopicsJobDoesNotEndTheNewOne() throws Exception {
+        TaskName job = send(record("skipped"));
+        queue("reset", "--to", "latest").requireDone();
+        send(letter("0").withHeader("taffrail-origin-timestamp", new byte[] {'1'}));
+        await(admin.redriveQueue(name));
+        try (WorkCall worker = work(1)) {
+            settle(SettleRequest.newBuilder().addDone(worker.next().getId()));
+        }
+        assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+
+        new Taffrail(folder, process.api())
+                .runHere("topic", "trim", name, "--partition", "0", "--before", "1")
+                .requireDone();
+        assertThat(describe(job).state()).isEqualTo(TaskState.FINISHED);
+    }
+
+    @Test
     void aJobShowsTheDelayOfItsQueue() throws Exception {
         queue("alter", "--delay", "1h").requireDone();
         assertThat(

@@ -422,7 +422,7 @@ class QueuesIT {
         send(ProducerSettings.defaults(), Stream.of(ProducerRecord.of(name + ".dead", "repaired")));
         queue("redrive").requireDone();
         assertThat(queue("reset", "--to", "latest").requireDone().err())
-                .contains("up to 1 more records are dead letters again; up to 0 of");
+                .contains("up to 1 unfinished records are dead letters again");
         assertThat(described())
                 .returns(OptionalLong.of(0), QueueDescription::unread)
                 .returns(OptionalLong.of(1), QueueDescription::deadLetters);

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.task;
+
+/**
+ * Counts of a queue's jobs that have ended without a success. The log stores them with the
+ * settings.
+ */
+final class Totals {
+    private final Endings endings;
+    private long dead;
+    private long expired;
+    private long deadExpired;
+    private long cancelled;
+
+    Totals(QueueRecord.Entry stored, Endings endings) {
+        this.endings = endings;
+        this.dead = stored.dead();
+        this.expired = stored.expired();
+        this.deadExpired = stored.deadExpired();
+        this.cancelled = stored.cancelled();
+    }
+
+    QueueRecord.Entry entryWith(QueueSettings settings, Controls controls) {
+        return new QueueRecord.Entry(settings, dead, expired, deadExpired, cancelled, controls);
+    }
+
+    void countDead() {
+        dead++;
+    }
+
+    void countCancelled() {
+        cancelled++;
+    }
+
+    void countExpired(long jobs) {
+        expired += jobs;
+    }
+
+    /**
+     * Counts the offsets without records that a cursor is about to pass, if jobs may have had them.
+     */
+    void countCompacted(Lane lane, long untilOffset) {
+        long gone = lane.unreadBelow(Math.min(untilOffset, lane.seen().compactedBelow()));
+        if (gone > 0) {
+            expired += gone;
+            endings.forgetBelow(lane.partition, untilOffset);
+        }
+    }
+
+    /** Counts the unread records and the dead letters below an offset, because they are gone. */
+    void countDeleted(Lane lane, long untilOffset) {
+        expired += lane.unreadBelow(untilOffset);
+        deadExpired += lane.deadLettersBelow(untilOffset);
+    }
+}
