@@ -81,6 +81,10 @@ REFUSED = {
     },
     "Client.reset_group": {"topic": [5]},
     "Client.list_tasks": {"states": ["finished", ["ready"], 5], "limit": COUNT},
+    **{
+        f"Client.{action}_task": {"key": [7]}
+        for action in ("describe", "cancel", "retry", "redrive", "discard")
+    },
     "Client.create_queue": {
         **dict.fromkeys(
             ["backoff_ms", "max_backoff_ms", "timeout_ms", "delay_ms"], [-2, nan, "5", "0.5ms"]
@@ -160,7 +164,12 @@ class OptionsTest(ConsumerCase):
             "Transaction": taffrail.Transaction,
         }
         function = getattr(owners[owner](), method)
-        usual = {"handler": print, "to": "latest", "records": [taffrail.NewRecord("v")]}
+        usual = {
+            "handler": print,
+            "to": "latest",
+            "records": [taffrail.NewRecord("v")],
+            "job": f"{self.topic}/0/0",
+        }
         required = {
             name: usual.get(name, self.topic)
             for name, each in inspect.signature(function).parameters.items()

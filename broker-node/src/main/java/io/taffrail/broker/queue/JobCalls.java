@@ -143,7 +143,7 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
         return steps;
     }
 
-    private static ChangeTasksResponse results(List<JobSearch.Found> jobs, List<JobState> states) {
+    static ChangeTasksResponse results(List<JobSearch.Found> jobs, List<JobState> states) {
         ChangeTasksResponse.Builder response = ChangeTasksResponse.newBuilder();
         Iterator<JobState> taken = states.iterator();
         for (JobSearch.Found job : jobs) {
