@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,12 +36,16 @@ class KubernetesIT {
     private static final String ROLLOUT = "rollout status statefulset/taffrail";
     private static final String PODS =
             "get pods -l app.kubernetes.io/component=node -o jsonpath='{.items[*].metadata.uid}'";
+    private static final Duration DNS_CACHE = Duration.ofSeconds(30);
 
     @TempDir private static Path folder;
     private static Terminal terminal;
     private static Guide kubernetes;
     private static Guide sizes;
     private static int passed;
+
+    /** Time until which DNS may answer with the address of the previous test's Service. */
+    private static Instant staleUntil = Instant.EPOCH;
 
     @RegisterExtension
     final AfterTestExecutionCallback report =
@@ -74,7 +80,8 @@ class KubernetesIT {
 
     /** The quota refuses each pod that requests no resources. */
     @BeforeEach
-    void createNamespace() throws IOException {
+    void createNamespace() throws IOException, InterruptedException {
+        Thread.sleep(Math.max(0, Duration.between(Instant.now(), staleUntil).toMillis()));
         terminal.run("kubectl create namespace logs");
         ownsNamespace = true;
         terminal.run("kubectl label namespace logs pod-security.kubernetes.io/enforce=restricted");
@@ -86,6 +93,7 @@ class KubernetesIT {
     void deleteNamespace() throws IOException {
         if (ownsNamespace) {
             terminal.run("kubectl delete namespace logs");
+            staleUntil = Instant.now().plus(DNS_CACHE);
             terminal.run(
                     "kubectl delete clusterrole,clusterrolebinding taffrail:logs:taffrail --ignore-not-found");
         }
