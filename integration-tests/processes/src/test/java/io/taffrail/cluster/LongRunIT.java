@@ -320,7 +320,7 @@ class LongRunIT {
 
         warmUp(traffic);
         Instant end = Instant.now().plus(half);
-        Usage usage = new Usage();
+        Usage usage = new Usage(RETENTION.plusMinutes(1));
         do {
             for (Fault fault : faults(PAUSES)) {
                 survive(fault, traffic);

@@ -8,6 +8,7 @@ import io.taffrail.node.load.NodeFigures;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -24,6 +25,12 @@ final class Usage {
     private record Resource(String name, long noise) {}
 
     private final Map<Resource, List<Long>> samples = new LinkedHashMap<>();
+    private final Duration segmentLifetime;
+
+    /** Takes the longest time for which retention or compaction keeps a segment of the traffic. */
+    Usage(Duration segmentLifetime) {
+        this.segmentLifetime = segmentLifetime;
+    }
 
     void sample(ClusterProcesses cluster, Path store) throws IOException {
         for (ClusterNode node : cluster.nodes()) {
@@ -33,7 +40,7 @@ final class Usage {
             add("threads" + ofNode, 12, (long) process.metric("jvm_threads_live_threads"));
             add("open files" + ofNode, 60, (long) process.metric("process_files_open_files"));
             add("disk" + ofNode, 16 * MIB, sum(node.data().toFile(), File::length));
-            add("files" + ofNode, 100, sum(node.data().toFile(), file -> 1));
+            add("files" + ofNode, 100, sum(node.data().toFile(), file -> isLive(file) ? 0 : 1));
         }
         long backups = sum(store.resolve("backups").toFile(), File::length);
         add("backups", 16 * MIB, backups);
@@ -43,6 +50,19 @@ final class Usage {
                 Stream.of(store.toFile().listFiles((any, name) -> !name.equals("backups")))
                         .mapToLong(file -> sum(file, File::length))
                         .sum());
+    }
+
+    /**
+     * Returns whether a file of a user's topic is too young to have leaked. The number of such
+     * files swings by a segment for each partition, with the pauses that faults cause in the
+     * traffic.
+     */
+    private boolean isLive(File file) {
+        File log = file.getParentFile();
+        long age = System.currentTimeMillis() - file.lastModified();
+        return log.getParentFile().getName().equals("logs")
+                && !log.getName().startsWith("__")
+                && age < segmentLifetime.toMillis();
     }
 
     private void add(String name, long noise, long value) {
