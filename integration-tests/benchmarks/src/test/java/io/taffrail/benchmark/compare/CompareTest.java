@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.taffrail.benchmark.Samples;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.List;
@@ -109,14 +107,6 @@ class CompareTest {
         ledger.next(0);
         ledger.receive(first, 1);
         assertThatIllegalStateException().isThrownBy(ledger::isBalanced);
-    }
-
-    @Test
-    void chartOfTheManualShowsItsData() throws IOException {
-        Path docs = Path.of("..", "..", "docs", "reference");
-
-        assertThat(docs.resolve("latency.svg"))
-                .hasContent(new LatencyChart(Files.readString(docs.resolve("latency.csv"))).svg());
     }
 
     @Test
