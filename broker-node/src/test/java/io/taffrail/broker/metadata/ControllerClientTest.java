@@ -14,6 +14,7 @@ import io.taffrail.api.internal.v1.ControllerServiceGrpc;
 import io.taffrail.broker.peer.NettyChannelFactory;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -107,11 +108,7 @@ class ControllerClientTest {
 
     @Test
     void asksAnotherWhereNobodyListens() throws Exception {
-        int closed;
-        try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            closed = socket.getLocalPort();
-        }
-        assertThat(allocate(closed).getFirstProducerId()).isEqualTo(7);
+        assertThat(allocate(FreePorts.next().port()).getFirstProducerId()).isEqualTo(7);
     }
 
     @Test

@@ -10,10 +10,9 @@ import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.cli.Cli;
 import io.taffrail.cli.fake.FakeAdminCluster;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -165,11 +164,8 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void whereNothingListensItSaysSoInALine() throws IOException {
-        int port;
-        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            port = free.getLocalPort();
-        }
+    void whereNothingListensItSaysSoInALine() {
+        int port = FreePorts.next().port();
 
         Cli.Result result = Cli.run("cluster", "health", "--bootstrap", "127.0.0.1:" + port);
 

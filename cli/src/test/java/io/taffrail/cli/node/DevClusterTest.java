@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.fake.FakeNode;
 import io.taffrail.cli.fake.FakeNodes;
+import io.taffrail.testsupport.FreePorts;
 import java.io.BufferedReader;
 import java.io.InputStream;
 import java.io.InputStreamReader;
@@ -87,14 +88,9 @@ class DevClusterTest {
         Files.deleteIfExists(FakeNodes.portFile(process.pid()));
     }
 
-    /** Returns a port that other tests are unlikely to use. Each node needs three. */
-    private static int freePort() throws Exception {
-        return NodeAddresses.free(1).get(0).api().port() / 2 + 8_000;
-    }
-
     @Test
     void printsItsAddressesStopsInOrderAndStartsAgainOnTheSameData() throws Exception {
-        int port = freePort();
+        int port = FreePorts.firstOf(20).port();
         Process first = start("--nodes", 2, "--port", port);
         try (BufferedReader in = output(first)) {
             String said = readTo(in, "Press Ctrl-C to stop");

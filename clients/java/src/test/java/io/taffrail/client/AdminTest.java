@@ -42,6 +42,7 @@ import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
+import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -173,7 +174,11 @@ class AdminTest {
                         StatusTranslator.toException(
                                 LogFailure.of(LogError.NOT_CONTROLLER, "there is none"))));
         ClientSettings settings =
-                ClientSettings.of("127.0.0.1:" + unusedPort() + ",127.0.0.1:" + server.getPort())
+                ClientSettings.of(
+                                "127.0.0.1:"
+                                        + FreePorts.next().port()
+                                        + ",127.0.0.1:"
+                                        + server.getPort())
                         .withConnectTimeout(Duration.ofMillis(100))
                         .withRequestTimeout(Duration.ofSeconds(3));
         try (TaffrailClient patient = TaffrailClient.connect(settings)) {
@@ -277,12 +282,6 @@ class AdminTest {
                         .thenCombine(client.admin().listTopics(), (size, again) -> size);
 
         assertThat(both).succeedsWithin(Duration.ofSeconds(20)).isEqualTo(3);
-    }
-
-    private static int unusedPort() throws IOException {
-        try (ServerSocket bound = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            return bound.getLocalPort();
-        }
     }
 
     @Test

@@ -7,10 +7,9 @@ import io.taffrail.model.HostPort;
 import io.taffrail.node.SampleFile;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.Taffrail.Running;
+import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,11 +36,9 @@ class DevClusterIT {
 
     @TempDir private Path folder;
 
-    private final int port = freePorts();
+    private final int port = FreePorts.firstOf(10 * NODES).port();
     private final HostPort firstNode = new HostPort("127.0.0.1", port);
     private final Operator operator = new Operator(firstNode.toString());
-
-    DevClusterIT() throws IOException {}
 
     @Test
     void continuesWithItsData() throws Exception {
@@ -139,34 +136,5 @@ class DevClusterIT {
                 .as("it stops")
                 .isTrue();
         assertThat(nodes).as("nodes that are left").noneMatch(ProcessHandle::isAlive);
-    }
-
-    /** Returns the first of enough consecutive ports that are free. */
-    private static int freePorts() throws IOException {
-        for (int first = firstTry(); first < 32_000; first += 10 * NODES) {
-            if (areFree(first)) {
-                return first;
-            }
-        }
-        throw new AssertionError("no ports are free");
-    }
-
-    /**
-     * Returns the first port to try. It is below the range from which the operating system assigns
-     * ports, and usually differs from that of a test run at the same time.
-     */
-    private static int firstTry() {
-        return 20_000 + (int) (ProcessHandle.current().pid() % 500) * 10;
-    }
-
-    private static boolean areFree(int first) {
-        for (int at = first; at < first + 10 * NODES; at++) {
-            try (ServerSocket socket = new ServerSocket(at, 1, InetAddress.getLoopbackAddress())) {
-                assertThat(socket.isBound()).isTrue();
-            } catch (IOException e) {
-                return false;
-            }
-        }
-        return true;
     }
 }

@@ -13,7 +13,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +43,7 @@ class ReleaseFilesIT {
         run("(cd files && shasum -c SHA256SUMS); tar xzf files/taffrail-$VERSION.tar.gz");
 
         // Three nodes take their ports from the 30 that follow the first.
-        HostPort first = Stream.generate(FreePorts::next).limit(30).toList().get(0);
+        HostPort first = FreePorts.firstOf(30);
         bootstrap = first.toString();
         cluster =
                 new ProcessBuilder(

@@ -9,7 +9,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Source of free ports for servers whose port must be known before they start, or must stay the
@@ -28,7 +27,8 @@ public final class FreePorts {
      */
     private static final ServerSocket CLAIM = claimBlock();
 
-    private static final AtomicInteger ISSUED = new AtomicInteger();
+    /** Position in the block. */
+    private static int lastIssued;
 
     private FreePorts() {}
 
@@ -50,13 +50,24 @@ public final class FreePorts {
      * until all ports of the block were used.
      */
     public static HostPort next() {
-        for (int i = 1; i < BLOCK_PORTS; i++) {
-            int port = CLAIM.getLocalPort() + 1 + ISSUED.getAndIncrement() % (BLOCK_PORTS - 1);
-            if (isFree(port)) {
-                return new HostPort("127.0.0.1", port);
+        return firstOf(1);
+    }
+
+    /** Like {@link #next}, but also sets aside the ports that follow: {@code count} in all. */
+    public static synchronized HostPort firstOf(int count) {
+        int inARow = 0;
+        for (int i = 1; i < BLOCK_PORTS + count; i++) {
+            if (++lastIssued == BLOCK_PORTS) {
+                lastIssued = 1;
+                inARow = 0;
+            }
+            int port = CLAIM.getLocalPort() + lastIssued;
+            inARow = isFree(port) ? inARow + 1 : 0;
+            if (inARow == count) {
+                return new HostPort("127.0.0.1", port - count + 1);
             }
         }
-        throw new IllegalStateException("no port is free above " + CLAIM.getLocalPort());
+        throw new IllegalStateException("too few ports are free above " + CLAIM.getLocalPort());
     }
 
     /**

@@ -7,7 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -21,6 +23,21 @@ class FreePortsTest {
         try (ServerSocket server = listen()) {
             assertThat(Stream.generate(() -> FreePorts.next().port()).limit(1_000))
                     .doesNotContain(server.getLocalPort());
+        }
+    }
+
+    @Test
+    void consecutivePortsAreFreeInsideTheBlockAndNotIssuedAgain() throws IOException {
+        try (ServerSocket server = listen()) {
+            int taken = server.getLocalPort();
+            for (int i = 0; i < 100; i++) {
+                int first = FreePorts.firstOf(30).port();
+                List<Integer> ports = IntStream.range(first, first + 30).boxed().toList();
+
+                assertThat(ports)
+                        .doesNotContain(taken, FreePorts.next().port())
+                        .allMatch(port -> port / 500 == taken / 500, "in the block");
+            }
         }
     }
 
