@@ -165,14 +165,14 @@ class ClusterCommandsTest {
 
     @Test
     void whereNothingListensItSaysSoInALine() {
-        int port = FreePorts.next().port();
+        String address = FreePorts.next().toString();
 
-        Cli.Result result = Cli.run("cluster", "health", "--bootstrap", "127.0.0.1:" + port);
+        Cli.Result result = Cli.run("cluster", "health", "--bootstrap", address);
 
         assertThat(result.exitCode()).isEqualTo(1);
         assertThat(result.out()).isEmpty();
         assertThat(result.err())
-                .contains("127.0.0.1:" + port, "taffrail server", "--bootstrap")
+                .contains(address, "taffrail server", "--bootstrap")
                 .hasLineCount(1);
     }
 }

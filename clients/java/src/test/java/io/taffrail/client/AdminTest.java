@@ -174,11 +174,7 @@ class AdminTest {
                         StatusTranslator.toException(
                                 LogFailure.of(LogError.NOT_CONTROLLER, "there is none"))));
         ClientSettings settings =
-                ClientSettings.of(
-                                "127.0.0.1:"
-                                        + FreePorts.next().port()
-                                        + ",127.0.0.1:"
-                                        + server.getPort())
+                ClientSettings.of(FreePorts.next() + ",127.0.0.1:" + server.getPort())
                         .withConnectTimeout(Duration.ofMillis(100))
                         .withRequestTimeout(Duration.ofSeconds(3));
         try (TaffrailClient patient = TaffrailClient.connect(settings)) {
