@@ -22,6 +22,15 @@ public interface ClusterHome {
      */
     void reached(int featureLevel) throws IOException;
 
+    /** Returns the format version of the node's data. Does not block. */
+    int format();
+
+    /**
+     * Raises the format version of the node's data above the cluster's feature level, so that older
+     * software refuses it. Durable when this method returns.
+     */
+    void raiseFormat(int version) throws IOException;
+
     /**
      * Frees space, if the disk is full and the node holds some, before Raft writes entries of this
      * size or a small file. Any thread may call it. Blocks.

@@ -187,7 +187,7 @@ public final class ControllerNode implements AutoCloseable {
                                 directory,
                                 new MemberNews(
                                         controller.events(), this::storeLevel, this::leaveGroup),
-                                environment.home()::makeRoom)
+                                environment.home())
                         .start(formation, known, environment.tls());
         RemovalCheck removal =
                 new RemovalCheck(

@@ -111,7 +111,6 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
     private boolean unanswered;
     private int silentFor; // heartbeat intervals without an answer
     private OptionalLong replaces; // epoch of the registration that this process replaces
-    private boolean awaitsDirectory;
     private boolean leaving;
     private boolean ending;
 
@@ -182,21 +181,6 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         stream.onError(status.asException());
         generation++; // drops late answers
         broke(connectedTo, status.asException());
-    }
-
-    /**
-     * Asks the controllers to bring the offline directory back (P18). They do so with a new
-     * registration, whose epoch this session stores in the directory. The caller must open no log
-     * before that.
-     */
-    public void awaitDirectory() {
-        executor.execute(
-                () -> {
-                    awaitsDirectory = true;
-                    if (stream != null) {
-                        reconnect("this broker asks for its offline directory to be brought back");
-                    }
-                });
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // failures are logged here
@@ -377,10 +361,9 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
                                         new DirectoryId(identity.incarnationId())))
                         .setRack(identity.rack().orElse(""))
                         .addDirectories(registration)
-                        .setMinFeatureLevel(FeatureLevel.MIN)
+                        .setMinFeatureLevel(FeatureLevel.SERVED)
                         .setMaxFeatureLevel(FeatureLevel.MAX)
                         .setSoftwareVersion(identity.softwareVersion())
-                        .setAwaitsDirectory(awaitsDirectory)
                         .setMaxBrokerReplicas(identity.limits().broker())
                         .setMaxClusterReplicas(identity.limits().cluster())
                         .setReplacesBrokerEpoch(replaces.orElse(0));
@@ -404,7 +387,7 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
         boolean newEpoch =
                 registered.isDone()
                         && response.getBrokerEpoch() != directory.brokerEpoch().orElseThrow();
-        if (newEpoch && !awaitsDirectory) {
+        if (newEpoch) {
             // Replicas and streams would keep the old epoch, which no leader accepts (P11).
             refused.accept(
                     ("broker %1$d was unregistered while it was running, and has registered again."
@@ -425,10 +408,9 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
             told.clear();
             LOG.info("connected to controller {}, which is active in term {}", controller, term);
         }
-        if ((newEpoch || !registered.isDone()) && !store(response)) {
+        if (!registered.isDone() && !store(response)) {
             return;
         }
-        awaitsDirectory &= !newEpoch;
         if (fenced && !response.getFenced()) {
             unfencedIndex = response.getCommitIndex();
         }

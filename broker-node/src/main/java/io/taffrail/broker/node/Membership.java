@@ -10,7 +10,6 @@ import io.taffrail.broker.lifecycle.BrokerSession;
 import io.taffrail.broker.lifecycle.PeerReach;
 import io.taffrail.broker.metadata.MetadataFollower;
 import io.taffrail.broker.replication.Replicas;
-import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.MetadataChange;
@@ -162,31 +161,6 @@ final class Membership {
     /** Applies metadata to the replicas of this broker. */
     private final class ReplicasFollow implements MetadataFollower.Effect {
         private final Replicas replicas = held.replicas();
-        private boolean opened; // an image was applied to the replicas
-        private boolean awaitsDirectory;
-
-        /**
-         * Returns whether the logs may be opened. An offline directory must first come back under a
-         * new registration. The images in between would have its logs set aside (P18).
-         */
-        private boolean mayOpen(MetadataImage image) {
-            Optional<BrokerEntry> self = image.broker(setting.brokerId());
-            boolean offline =
-                    self.filter(broker -> !broker.online(setting.directory().directoryId()))
-                            .isPresent();
-            long storedEpoch = setting.directory().brokerEpoch().orElseThrow();
-            if (offline && !awaitsDirectory) {
-                awaitsDirectory = true;
-                session.awaitDirectory();
-            } else if (awaitsDirectory
-                    && !offline
-                    && self.filter(broker -> broker.brokerEpoch() == storedEpoch).isPresent()) {
-                awaitsDirectory = false;
-                LOG.info("the data directory is online again; verifying its logs");
-                useEpoch(storedEpoch);
-            }
-            return !awaitsDirectory;
-        }
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
@@ -198,11 +172,8 @@ final class Membership {
             held.reachLevelOf(image, setting);
             held.tiers().follow(image);
             throttle(image);
-            opened = opened || mayOpen(image);
-            if (opened) {
-                replicas.applyImage(image);
-                lookWhetherInEffect();
-            }
+            replicas.applyImage(image);
+            lookWhetherInEffect();
         }
 
         private void lookWhetherInEffect() {
@@ -219,10 +190,6 @@ final class Membership {
         @Override
         public void applyChanges(MetadataImage image, List<MetadataChange> changes)
                 throws IOException {
-            if (!opened) {
-                applyImage(image);
-                return;
-            }
             held.reachLevelOf(image, setting);
             held.tiers().follow(image);
             throttle(image);
@@ -231,15 +198,11 @@ final class Membership {
 
         @Override
         public boolean isComplete() {
-            return !awaitsDirectory && replicas.isComplete();
+            return replicas.isComplete();
         }
 
         @Override
         public void complete() throws IOException {
-            if (awaitsDirectory) {
-                applyImage(links.cluster().image());
-                return;
-            }
             replicas.complete();
             lookWhetherInEffect();
         }
@@ -261,14 +224,10 @@ final class Membership {
                 links.cluster().clusterId(),
                 setting.brokerId(),
                 registered);
-        useEpoch(registered);
+        brokerEpoch.set(registered);
+        held.faults().registered(registered);
         follower.start(registered);
         lookForControllers(session.answers());
-    }
-
-    private void useEpoch(long epoch) {
-        brokerEpoch.set(epoch);
-        held.faults().registered(epoch);
     }
 
     /**

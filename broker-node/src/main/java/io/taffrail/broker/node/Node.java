@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import io.grpc.BindableService;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -16,7 +17,6 @@ import io.taffrail.broker.server.ApiPort;
 import io.taffrail.broker.server.ApiServer;
 import io.taffrail.broker.server.ApiServices;
 import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.DataDirectoryException;
 import io.taffrail.broker.storage.RaftSpare;
 import io.taffrail.controller.ClusterHome;
 import io.taffrail.controller.ControllerEnvironment;
@@ -77,19 +77,7 @@ public final class Node implements AutoCloseable {
             NodeConfig config, NodeEnvironment environment, Consumer<String> onDeath)
             throws NodeStartException {
         warnOfLiteralTilde(config.storage().dataDirectory());
-        DataDirectory directory;
-        try {
-            directory =
-                    DataDirectory.open(
-                            environment.files(),
-                            config.storage().dataDirectory(),
-                            config.nodeId(),
-                            environment.machine(),
-                            environment.clock());
-        } catch (DataDirectoryException e) {
-            throw new NodeStartException(e.getMessage(), e);
-        }
-        return new Node(config, environment, directory, onDeath);
+        return new Node(config, environment, onDeath);
     }
 
     /** Warns if the data is in a folder named {@code ~}, which an earlier version created. */
@@ -103,15 +91,9 @@ public final class Node implements AutoCloseable {
         }
     }
 
-    private Node(
-            NodeConfig config,
-            NodeEnvironment given,
-            DataDirectory directory,
-            Consumer<String> onDeath)
+    private Node(NodeConfig config, NodeEnvironment given, Consumer<String> onDeath)
             throws NodeStartException {
         this.config = config;
-        this.directory = directory;
-        started.add(directory);
         started.add(threads);
         started.add(registry::close);
         started.add(ProcessMetrics.bindTo(registry));
@@ -122,6 +104,15 @@ public final class Node implements AutoCloseable {
                             .map(NettyChannelFactory::new)
                             .map(given::withConnections)
                             .orElse(given);
+            new MigrationCheck(config, environment).run();
+            directory =
+                    DataDirectory.open(
+                            environment.files(),
+                            config.storage().dataDirectory(),
+                            config.nodeId(),
+                            environment.machine(),
+                            environment.clock());
+            started.add(0, directory); // released last, when no thread can write to it
             ApiPort port = ApiPort.reserve(config.listen().api());
             started.add(port);
             HostPort listen = port.address();
@@ -167,7 +158,7 @@ public final class Node implements AutoCloseable {
         } catch (ControllerStartException | IOException e) {
             close();
             throw new NodeStartException(e.getMessage(), e);
-        } catch (RuntimeException | Error e) {
+        } catch (NodeStartException | RuntimeException | Error e) {
             close();
             throw e;
         }
@@ -192,7 +183,7 @@ public final class Node implements AutoCloseable {
                                 .map(each -> each.advertised().host())
                                 .toList(),
                         this::image,
-                        directory::clusterId,
+                        () -> directory.clusterId(), // it is opened later
                         config.tier().backups().interval().isPresent(),
                         clock,
                         registry,
@@ -275,10 +266,12 @@ public final class Node implements AutoCloseable {
     }
 
     private ApiServer startApi(ApiPort port, int connections) throws ApiListenException {
+        List<BindableService> internal = new ArrayList<>(List.of(MigrationCheck.service()));
+        controller.ifPresent(each -> internal.addAll(each.services()));
         ApiServices services =
                 new ApiServices(
                         broker.map(Broker::services).orElse(List.of()),
-                        controller.map(ControllerNode::services).orElse(List.of()),
+                        internal,
                         directory::clusterId);
         return ApiServer.start(
                 port,
@@ -351,6 +344,16 @@ public final class Node implements AutoCloseable {
         @Override
         public void reached(int featureLevel) throws IOException {
             directory.storeFeatureLevel(featureLevel);
+        }
+
+        @Override
+        public int format() {
+            return directory.formatVersion();
+        }
+
+        @Override
+        public void raiseFormat(int version) throws IOException {
+            directory.raiseFormat(version);
         }
     }
 

@@ -5,6 +5,10 @@ package io.taffrail.broker.node;
 public final class NodeStartException extends Exception {
     private static final long serialVersionUID = 1;
 
+    NodeStartException(String message) {
+        super(message);
+    }
+
     NodeStartException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -27,6 +27,7 @@ import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ShareServiceGrpc;
 import io.taffrail.api.internal.v1.SizeServiceGrpc;
+import io.taffrail.api.internal.v1.SoftwareServiceGrpc;
 import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterAccessRequest;
@@ -350,6 +351,7 @@ final class MethodTable {
                         ProgressServiceGrpc.getServiceDescriptor(),
                         SizeServiceGrpc.getServiceDescriptor(),
                         QuorumServiceGrpc.getServiceDescriptor(),
+                        SoftwareServiceGrpc.getServiceDescriptor(),
                         ReplicaServiceGrpc.getServiceDescriptor(),
                         StorageServiceGrpc.getServiceDescriptor(),
                         ShareServiceGrpc.getServiceDescriptor())

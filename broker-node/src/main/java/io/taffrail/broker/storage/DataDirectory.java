@@ -184,12 +184,26 @@ public final class DataDirectory implements AutoCloseable {
      * @throws DataDirectoryException if the disk fails
      */
     public synchronized void storeFeatureLevel(int featureLevel) throws DataDirectoryException {
-        if (featureLevel > properties.formatVersion()) {
-            NodeProperties raised = properties.withFormatVersion(featureLevel);
+        raiseFormat(featureLevel);
+        levelLog.reached(featureLevel);
+    }
+
+    /**
+     * Raises the format version, unless it is this one or a higher one.
+     *
+     * @throws DataDirectoryException if the disk fails
+     */
+    public synchronized void raiseFormat(int version) throws DataDirectoryException {
+        if (version > properties.formatVersion()) {
+            NodeProperties raised = properties.withFormatVersion(version);
             store(() -> raised.write(files, path));
             properties = raised;
         }
-        levelLog.reached(featureLevel);
+    }
+
+    /** Returns the format version. It may be above the cluster's feature level (P31). */
+    public int formatVersion() {
+        return properties.formatVersion();
     }
 
     /** Returns the highest feature level that is stored. */
@@ -334,7 +348,7 @@ public final class DataDirectory implements AutoCloseable {
         }
     }
 
-    private static DataDirectoryException forPeople(Path path, IOException e) {
+    static DataDirectoryException forPeople(Path path, IOException e) {
         if (e instanceof DataDirectoryException already) {
             return already;
         }

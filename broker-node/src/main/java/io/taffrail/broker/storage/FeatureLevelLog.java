@@ -12,7 +12,7 @@ final class FeatureLevelLog {
     private int logged;
 
     void reached(int level) {
-        if (level <= logged) {
+        if (level <= logged || level < FeatureLevel.SERVED) { // a lower one is being replayed
             return;
         }
         logged = level;

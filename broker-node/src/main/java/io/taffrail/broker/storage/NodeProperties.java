@@ -17,7 +17,8 @@ import java.util.Optional;
  * formatted, when the node joins its cluster, and when the cluster's feature level rises.
  *
  * @param formatVersion format of the whole directory. It is the highest feature level that the
- *     node's cluster has reached, so that software without that level refuses the directory
+ *     node's cluster has reached, so that software without that level refuses the directory. On the
+ *     controllers of a migrated cluster, it is at least {@link FeatureLevel#MIGRATION}
  * @param clusterId empty until the node has joined a cluster
  */
 record NodeProperties(
@@ -29,9 +30,12 @@ record NodeProperties(
 
     private static final String KIND = "taffrail-node 1";
 
-    /** Returns the properties of a directory that is being formatted. */
+    /**
+     * Returns the properties of a directory that is being formatted. A lower format version thus
+     * shows that an older build wrote a directory.
+     */
     static NodeProperties format(int nodeId, DirectoryId directoryId) {
-        return new NodeProperties(FeatureLevel.MIN, nodeId, directoryId, Optional.empty());
+        return new NodeProperties(FeatureLevel.SERVED, nodeId, directoryId, Optional.empty());
     }
 
     NodeProperties withFormatVersion(int version) {

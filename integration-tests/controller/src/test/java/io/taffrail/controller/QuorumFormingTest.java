@@ -44,7 +44,7 @@ class QuorumFormingTest {
                     .containsOnly(last.node.clusterId())
                     .doesNotContain("");
             assertThat(quorum.all())
-                    .extracting(each -> each.clusterId.get())
+                    .extracting(each -> each.home.clusterId())
                     .containsOnly(last.node.clusterId());
             quorum.awaitReady();
         }

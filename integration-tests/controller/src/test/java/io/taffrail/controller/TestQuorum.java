@@ -18,12 +18,17 @@ import io.taffrail.api.internal.v1.DescribeControllersRequest;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.v1.ControllerRef;
 import io.taffrail.api.v1.DescribeQuorumResponse;
+import io.taffrail.controller.membership.Formation;
+import io.taffrail.controller.membership.GroupPeer;
+import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.ratis.RaftDirectory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -35,7 +40,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /** Several controllers in this process, each with a real gRPC server, on real Raft. */
@@ -53,7 +57,7 @@ final class TestQuorum implements AutoCloseable {
     final class Running implements AutoCloseable {
         final ControllerNode node;
         final CompletableFuture<String> death = new CompletableFuture<>();
-        final AtomicReference<String> clusterId = new AtomicReference<>();
+        final TestHome home = new TestHome();
         final ManagedChannel channel;
         private final HostPort api;
         private final Server server;
@@ -66,7 +70,7 @@ final class TestQuorum implements AutoCloseable {
                             new ControllerEnvironment(
                                     base.clock(),
                                     base.connections(),
-                                    TestSettings.home(clusterId::set),
+                                    home,
                                     death::complete,
                                     Optional.empty()));
             api = addresses.get(settings.nodeId()).apiAddress();
@@ -130,6 +134,22 @@ final class TestQuorum implements AutoCloseable {
 
     void snapshotEvery(long entries) {
         snapshotThreshold = entries;
+    }
+
+    /** Stores the formation that builds with this feature level would have agreed on. */
+    void formedAt(int featureLevel) throws IOException {
+        List<GroupPeer> peers = new ArrayList<>();
+        addresses.forEach(
+                (id, peer) ->
+                        peers.add(
+                                new GroupPeer(
+                                        new PeerName(id, disks.get(id)),
+                                        peer.raftAddress(),
+                                        peer.apiAddress())));
+        for (GroupPeer peer : peers) {
+            new RaftDirectory(raftFolder(peer.name().nodeId()), peer.name())
+                    .store(Formation.of(peer.name(), peers, featureLevel));
+        }
     }
 
     List<ControllerPeer> list() {

@@ -28,25 +28,9 @@ public final class TestSettings {
                         NettyChannelBuilder.forAddress(address.host(), address.port())
                                 .usePlaintext()
                                 .build(),
-                home(clusterId -> {}),
+                new TestHome(),
                 onDeath,
                 Optional.empty());
-    }
-
-    /** Returns a storage that passes on the cluster's id, and keeps nothing. */
-    static ClusterHome home(Consumer<String> clusterIds) {
-        return new ClusterHome() {
-            @Override
-            public void belongTo(String clusterId) {
-                clusterIds.accept(clusterId);
-            }
-
-            @Override
-            public void reached(int featureLevel) {}
-
-            @Override
-            public void makeRoom(long bytes) {}
-        };
     }
 
     public static ControllerSettings alone(Path folder) {

@@ -152,8 +152,24 @@ public final class FeatureLevel {
     /** Level with staged writers, which serve the transactions of Kafka's clients. */
     public static final int STAGED_WRITERS = 5;
 
+    /** Lowest level at which brokers serve. The controllers migrate a cluster up to it (P31). */
+    public static final int SERVED = 5;
+
+    /**
+     * Level of the builds that can read the command of a migration. The directory of a controller
+     * that may hold this command has this format version, although its cluster has {@link #SERVED}.
+     */
+    public static final int MIGRATION = 6;
+
     /** Highest level that this software supports. */
-    public static final int MAX = 5;
+    public static final int MAX = 6;
+
+    /** Advice to an operator whose older nodes stand in the way of a migration. */
+    public static final String MIGRATION_STEPS =
+            "To upgrade, stop all nodes, copy their data directories, and start all of them with"
+                    + " this version. To upgrade without stopping the cluster, first upgrade it to"
+                    + " version 1.1 and run 'taffrail cluster finalize'. See"
+                    + " docs/reference/compatibility.md";
 
     private FeatureLevel() {}
 

@@ -4,8 +4,8 @@ package io.taffrail.model.cluster;
 import java.util.UUID;
 
 /**
- * Directory that exists only in the metadata. Below {@link FeatureLevel#DIRECTORY_RETURN}, it takes
- * the place of an offline directory for a moment, so that the controllers forget the failure (P18).
+ * Stored data: a directory that exists only in the metadata. At feature levels 1 and 2, it took the
+ * place of an offline directory for a moment, so that the controllers forgot the failure (P18).
  */
 public final class StandIn {
     private StandIn() {}

@@ -449,6 +449,14 @@ public sealed interface Command {
         }
     }
 
+    /** Migration of a cluster whose feature level is too low for this build's brokers (P31). */
+    record Migrate() implements Command {
+        @Override
+        public Decision decide(Draft draft) {
+            return FeatureLevelDecision.migrate(draft);
+        }
+    }
+
     /**
      * Command without effect. Once it is committed, it proves that the leader has a majority (P6).
      */

@@ -59,8 +59,9 @@ final class Draft {
     }
 
     /**
-     * Returns whether a feature level is in effect. If not, decisions must be those of the older
-     * build, because its controllers may vote too.
+     * Returns whether a feature level is in effect. If not, decisions must be those of the build
+     * that had that level. Below {@code FeatureLevel.SERVED} that is for replay only: the log holds
+     * commands, which each start decides again, so newer rules would change the cluster's past.
      */
     boolean supports(int featureLevel) {
         return image.featureLevel() >= featureLevel;

@@ -16,7 +16,21 @@ import java.util.stream.Collectors;
  * what was written since.
  */
 final class FeatureLevelDecision {
+    /** Not {@code FeatureLevel.SERVED}: a replay must give this level after that one has risen. */
+    private static final int MIGRATED = 5;
+
     private FeatureLevelDecision() {}
+
+    /**
+     * Raises the level whatever versions the brokers have registered. They were stopped, and one
+     * that is gone for good can be unregistered only once the others serve (P31).
+     */
+    static Decision migrate(Draft draft) {
+        if (!draft.supports(MIGRATED)) {
+            draft.add(new MetadataChange.FeatureLevelChanged(MIGRATED));
+        }
+        return draft.accept(new Reply.Done());
+    }
 
     static Decision decide(Draft draft, FinalizeFeatureLevel command) {
         int level = command.featureLevel();

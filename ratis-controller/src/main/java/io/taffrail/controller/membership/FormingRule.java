@@ -8,6 +8,7 @@ import io.taffrail.controller.membership.FormingStep.Start;
 import io.taffrail.controller.membership.FormingStep.Stop;
 import io.taffrail.controller.membership.FormingStep.Write;
 import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -31,6 +32,13 @@ record FormingRule(Optional<String> belongsTo, SortedMap<Integer, ControllerPeer
      * @param heard answers by node id; controllers that did not answer are missing
      */
     FormingStep next(Introduction self, Map<Integer, Introduction> heard) {
+        for (Introduction other : heard.values()) {
+            if (other.software().maxFeatureLevel() < FeatureLevel.SERVED) {
+                return new Stop(
+                        "controller %d runs a version before 1.1, which cannot share a cluster with this one. %s"
+                                .formatted(other.name().nodeId(), FeatureLevel.MIGRATION_STEPS));
+            }
+        }
         if (self.written().isPresent()) {
             return start(self, self.written().get(), heard);
         }

@@ -5,7 +5,6 @@ import io.taffrail.api.internal.v1.IntroduceResponse;
 import io.taffrail.controller.decide.Command.NodeSoftware;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -38,8 +37,7 @@ public final class IntroductionTranslator {
     }
 
     /**
-     * Reads an introduction. The first released build does not report its feature level, which is
-     * the lowest one.
+     * Reads an introduction.
      *
      * @throws IllegalArgumentException if the message is malformed
      */
@@ -61,9 +59,7 @@ public final class IntroductionTranslator {
                 new GroupConfiguration(
                         proto.getConfigurationIndex(), names(proto.getMemberIdsList())),
                 new NodeSoftware(
-                        name.nodeId(),
-                        Math.max(FeatureLevel.MIN, proto.getMaxFeatureLevel()),
-                        proto.getSoftwareVersion()));
+                        name.nodeId(), proto.getMaxFeatureLevel(), proto.getSoftwareVersion()));
     }
 
     private static List<String> texts(List<PeerName> names) {

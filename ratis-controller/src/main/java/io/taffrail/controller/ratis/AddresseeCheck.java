@@ -2,6 +2,7 @@
 package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.quorum.PeerName;
+import java.io.IOException;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
@@ -27,9 +28,13 @@ import org.apache.ratis.thirdparty.io.grpc.Status;
  */
 final class AddresseeCheck implements ServerInterceptor {
     private final ByteString self;
+    private final ByteString fencedSelf;
+    private final FormatFence fence;
 
-    AddresseeCheck(PeerName self) {
+    AddresseeCheck(PeerName self, FormatFence fence) {
         this.self = ByteString.copyFromUtf8(self.toString());
+        this.fencedSelf = FormatFence.fenced(this.self);
+        this.fence = fence;
     }
 
     @Override
@@ -41,6 +46,25 @@ final class AddresseeCheck implements ServerInterceptor {
             return new ServerCall.Listener<>() {};
         }
         return new Checked<>(call, next.startCall(call, headers));
+    }
+
+    /** Returns OK if Ratis may have a message. Raises the fence first if the message needs it. */
+    private Status admit(ByteString addressee) {
+        if (addressee.equals(self)) {
+            return Status.OK;
+        }
+        if (!addressee.equals(fencedSelf)) {
+            return Status.FAILED_PRECONDITION.withDescription(
+                    "this is "
+                            + self.toStringUtf8()
+                            + ", but the message is for another controller");
+        }
+        try {
+            fence.raise();
+            return Status.OK;
+        } catch (IOException e) {
+            return Status.UNAVAILABLE.withDescription(e.getMessage());
+        }
     }
 
     private final class Checked<Q, R>
@@ -58,17 +82,13 @@ final class AddresseeCheck implements ServerInterceptor {
             if (refused) {
                 return;
             }
-            if (addressee(message).filter(self::equals).isPresent()) {
+            Status verdict = admit(addressee(message).orElse(ByteString.EMPTY));
+            if (verdict.isOk()) {
                 super.onMessage(message);
                 return;
             }
             refused = true;
-            call.close(
-                    Status.FAILED_PRECONDITION.withDescription(
-                            "this is "
-                                    + self.toStringUtf8()
-                                    + ", but the message is for another controller"),
-                    new Metadata());
+            call.close(verdict, new Metadata());
             super.onCancel(); // the handler must not answer a message that it did not get
         }
 

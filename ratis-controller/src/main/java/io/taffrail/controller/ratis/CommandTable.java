@@ -7,6 +7,7 @@ import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.ControllerCommand.CommandCase;
 import io.taffrail.api.internal.v1.EndMoveThrottleCommand;
 import io.taffrail.api.internal.v1.FinalizeFeatureLevelCommand;
+import io.taffrail.api.internal.v1.MigrateCommand;
 import io.taffrail.api.internal.v1.NodeSoftware;
 import io.taffrail.api.internal.v1.ProveMajorityCommand;
 import io.taffrail.api.internal.v1.ReplaceDiskCommand;
@@ -163,6 +164,11 @@ final class CommandTable {
                 CommandCase.FINALIZE_FEATURE_LEVEL,
                 (entry, command) -> entry.setFinalizeFeatureLevel(toProto(command)),
                 entry -> toModel(entry.getFinalizeFeatureLevel()));
+        add(
+                Command.Migrate.class,
+                CommandCase.MIGRATE,
+                (entry, command) -> entry.setMigrate(MigrateCommand.newBuilder()),
+                entry -> new Command.Migrate());
         add(
                 Command.AlterAccess.class,
                 CommandCase.ALTER_ACCESS,

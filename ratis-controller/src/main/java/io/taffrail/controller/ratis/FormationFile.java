@@ -46,18 +46,12 @@ final class FormationFile {
                                 .collect(Collectors.joining(","))
                         + "\nstage="
                         + formation.stage().name().toLowerCase(Locale.ROOT)
-                        + featureLevel(formation)
+                        + "\n"
+                        + FEATURE_LEVEL
+                        + "="
+                        + formation.featureLevel()
                         + "\n";
         DurableFiles.replace(raftDirectory.resolve(NAME), text + CHECKSUM + checksum(text) + "\n");
-    }
-
-    /**
-     * Returns the line with the feature level. The lowest level has none, as in the first build.
-     */
-    private static String featureLevel(Formation formation) {
-        return formation.featureLevel() == FeatureLevel.MIN
-                ? ""
-                : "\n" + FEATURE_LEVEL + "=" + formation.featureLevel();
     }
 
     private static String text(GroupPeer peer) {
@@ -84,14 +78,15 @@ final class FormationFile {
         }
         Properties properties = new Properties();
         properties.load(new StringReader(text));
+        // Stored data: format 1 has no line for the level, and formats 2 to 5 omit level 1.
+        String level = properties.getProperty(FEATURE_LEVEL, "" + FeatureLevel.MIN);
         return Optional.of(
                 new Formation(
                         UUID.fromString(properties.getProperty("cluster.id")),
                         PeerName.parse(properties.getProperty("peer.id")),
                         peers(properties.getProperty("peers")),
                         Stage.valueOf(properties.getProperty("stage").toUpperCase(Locale.ROOT)),
-                        Integer.parseInt(
-                                properties.getProperty(FEATURE_LEVEL, "" + FeatureLevel.MIN))));
+                        Integer.parseInt(level)));
     }
 
     private static List<GroupPeer> peers(String text) {

@@ -14,6 +14,7 @@ import org.apache.ratis.grpc.server.GrpcServices;
 import org.apache.ratis.grpc.server.GrpcServicesImpl;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.rpc.RpcFactory;
 import org.apache.ratis.rpc.RpcType;
@@ -22,14 +23,17 @@ import org.apache.ratis.server.leader.FollowerInfo;
 import org.apache.ratis.server.leader.LeaderState;
 import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.server.protocol.TermIndex;
+import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
  * Transport of Ratis over gRPC that also shows each answer of a follower to a {@link
- * MajorityCheck}. Ratis creates it by its name.
+ * MajorityCheck}, and lets a {@link FormatFence} address what a leader sends. Ratis creates it by
+ * its name.
  */
 final class ObservedGrpc implements RpcType {
     private static final String CHECK = "taffrail.majority.check";
+    private static final String FENCE = "taffrail.format.fence";
     private static final String CLIENT_TLS = "taffrail.client.tls";
 
     /** Makes a server use this transport. */
@@ -37,6 +41,7 @@ final class ObservedGrpc implements RpcType {
             RaftProperties properties,
             Parameters parameters,
             MajorityCheck check,
+            FormatFence fence,
             Optional<RaftTls> tls) {
         tls.filter(RaftTls::connectsWithTls)
                 .ifPresent(
@@ -47,6 +52,7 @@ final class ObservedGrpc implements RpcType {
                                         SslContext.class));
         RaftConfigKeys.Rpc.setType(properties, new ObservedGrpc());
         parameters.put(CHECK, check, MajorityCheck.class);
+        parameters.put(FENCE, fence, FormatFence.class);
     }
 
     @Override
@@ -56,17 +62,19 @@ final class ObservedGrpc implements RpcType {
 
     @Override
     public RpcFactory newFactory(Parameters parameters) {
-        return new Factory(parameters, parameters.getNonNull(CHECK, MajorityCheck.class));
+        return new Factory(parameters);
     }
 
     private static final class Factory extends GrpcFactory {
         private final Parameters parameters;
         private final MajorityCheck check;
+        private final FormatFence fence;
 
-        Factory(Parameters parameters, MajorityCheck check) {
+        Factory(Parameters parameters) {
             super(parameters);
             this.parameters = parameters;
-            this.check = check;
+            this.check = parameters.getNonNull(CHECK, MajorityCheck.class);
+            this.fence = parameters.getNonNull(FENCE, FormatFence.class);
         }
 
         /**
@@ -86,14 +94,25 @@ final class ObservedGrpc implements RpcType {
         public LogAppender newLogAppender(
                 RaftServer.Division division, LeaderState leader, FollowerInfo follower) {
             LogAppender appender =
-                    new GrpcLogAppender(division, new Observed(leader, check), follower);
+                    new GrpcLogAppender(division, new Observed(leader, check, fence), follower) {
+                        @Override
+                        public Iterable<InstallSnapshotRequestProto> newInstallSnapshotRequests(
+                                String requestId, SnapshotInfo snapshot) {
+                            return fence.address(
+                                    super.newInstallSnapshotRequests(requestId, snapshot));
+                        }
+                    };
             check.follow(leader, appender);
             return appender;
         }
     }
 
-    /** Ratis's own state of a leader, which also passes each answer to the check. */
-    private record Observed(LeaderState ratis, MajorityCheck check) implements LeaderState {
+    /**
+     * Ratis's own state of a leader, which also passes each answer to the check, and each request
+     * to the fence.
+     */
+    private record Observed(LeaderState ratis, MajorityCheck check, FormatFence fence)
+            implements LeaderState {
         @Override
         public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {
             check.onReply(appender, reply);
@@ -111,7 +130,8 @@ final class ObservedGrpc implements RpcType {
                 List<LogEntryProto> entries,
                 TermIndex previous,
                 long callId) {
-            return ratis.newAppendEntriesRequestProto(follower, entries, previous, callId);
+            return fence.address(
+                    ratis.newAppendEntriesRequestProto(follower, entries, previous, callId));
         }
 
         @Override

@@ -62,6 +62,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
     private final RaftServer.Division division;
     private final ControllerStateMachine machine;
     private final MajorityCheck majority;
+    private final FormatFence fence;
     private final RaftCalls calls;
     private final GroupChanges changes;
     private int endedChecks; // in a row; only the thread that calls checkAlive
@@ -75,13 +76,15 @@ public final class RaftMember implements Quorum, AutoCloseable {
             RaftServer server,
             RaftServer.Division division,
             ControllerStateMachine machine,
-            MajorityCheck majority) {
+            MajorityCheck majority,
+            FormatFence fence) {
         this.listen = listen;
         this.self = self;
         this.server = server;
         this.division = division;
         this.machine = machine;
         this.majority = majority;
+        this.fence = fence;
         this.calls = new RaftCalls(server.getId(), division.getMemberId().getGroupId());
         this.changes = new RaftGroupChanges(server, this::currentPeers, calls);
         machine.askWhetherExcluded(this::excluded);
@@ -346,6 +349,14 @@ public final class RaftMember implements Quorum, AutoCloseable {
 
     @Override
     public CompletableFuture<Applied> submit(Command command, long timeMs) {
+        if (command instanceof Command.Migrate) {
+            try {
+                fence.raise();
+            } catch (IOException e) {
+                machine.die("cannot begin the migration: " + e.getMessage());
+                return CompletableFuture.failedFuture(new NotActiveException(e.toString(), e));
+            }
+        }
         return submit(CommandCodec.encode(command, timeMs).asReadOnlyByteBuffer());
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
+import io.taffrail.controller.ClusterHome;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.RaftTls;
@@ -16,7 +17,6 @@ import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongConsumer;
 import org.apache.ratis.conf.Parameters;
 import org.apache.ratis.conf.RaftProperties;
 import org.apache.ratis.grpc.GrpcConfigKeys;
@@ -32,20 +32,16 @@ public final class RaftStart {
     private final ControllerSettings settings;
     private final RaftDirectory directory;
     private final QuorumEvents events;
-    private final LongConsumer makeRoom;
+    private final ClusterHome home;
+    private final FormatFence fence;
     private final RaftFolders.Disk disk;
 
-    /**
-     * Prepares the start.
-     *
-     * @param makeRoom called before Raft writes, with the size of the entries
-     */
     public RaftStart(
             ControllerSettings settings,
             RaftDirectory directory,
             QuorumEvents events,
-            LongConsumer makeRoom) {
-        this(settings, directory, events, makeRoom, RaftFolders.Disk.REAL);
+            ClusterHome home) {
+        this(settings, directory, events, home, RaftFolders.Disk.REAL);
     }
 
     /**
@@ -55,9 +51,10 @@ public final class RaftStart {
             ControllerSettings settings,
             RaftDirectory directory,
             QuorumEvents events,
-            LongConsumer makeRoom,
+            ClusterHome home,
             RaftFolders.Disk disk) {
-        this.makeRoom = makeRoom;
+        this.home = home;
+        this.fence = new FormatFence(home);
         this.settings = settings;
         this.directory = directory;
         this.events = events;
@@ -82,10 +79,13 @@ public final class RaftStart {
         if (formation.stage() == Stage.FORMED && !formation.peers().isEmpty()) {
             requireMembers(group);
         }
-        makeRoom.accept(0);
+        home.makeRoom(0);
         ControllerStateMachine machine =
                 new ControllerStateMachine(
-                        events, new RaftFolders(disk), makeRoom, () -> writeFormed(formation));
+                        events,
+                        new RaftFolders(disk),
+                        home::makeRoom,
+                        () -> writeFormed(formation));
         MajorityCheck majority = new MajorityCheck();
         RaftServer server = null;
         try {
@@ -98,7 +98,8 @@ public final class RaftStart {
                     server,
                     server.getDivision(groupId(formation)),
                     machine,
-                    majority);
+                    majority,
+                    fence);
         } catch (IOException | RuntimeException e) {
             machine.expectClose();
             closeQuietly(server);
@@ -159,7 +160,7 @@ public final class RaftStart {
             throws IOException {
         RaftProperties properties = RaftSettings.of(settings);
         Parameters parameters = parameters(formation.self(), machine, tls);
-        ObservedGrpc.use(properties, parameters, majority, tls);
+        ObservedGrpc.use(properties, parameters, majority, fence, tls);
         return RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(formation.self().toString()))
                 .setGroup(RaftGroup.valueOf(groupId(formation), peers(formation)))
@@ -181,8 +182,8 @@ public final class RaftStart {
                     }
                     return builder.intercept(new DurableVotes(machine::forceVote))
                             .intercept(new SnapshotMembers(machine::division))
-                            .intercept(new RoomForRequests(makeRoom))
-                            .intercept(new AddresseeCheck(self));
+                            .intercept(new RoomForRequests(home::makeRoom))
+                            .intercept(new AddresseeCheck(self, fence));
                 });
         return parameters;
     }

@@ -69,8 +69,9 @@ final class ActiveDuties {
     }
 
     /**
-     * Starts the duties, because this member leads. Proposes a new cluster's feature level and the
-     * default topic settings first, so that they precede all other commands in the log.
+     * Starts the duties, because this member leads. Proposes a new cluster's feature level or an
+     * old cluster's migration, and the default topic settings. They come first, so that they
+     * precede all other commands in the log.
      */
     void begin() {
         log.info("this node is the active controller of cluster {}", quorum.clusterId());
@@ -79,10 +80,17 @@ final class ActiveDuties {
         proof = CompletableFuture.completedFuture(null);
         sessions.begin();
         upkeep.begin(provenAt);
-        if (proposer.state().isNew() && firstFeatureLevel > FeatureLevel.MIN) {
+        int level = proposer.state().image().featureLevel();
+        if (proposer.state().isNew() && firstFeatureLevel >= FeatureLevel.SERVED) {
             propose(
                     new Command.FinalizeFeatureLevel(firstFeatureLevel, List.of()),
                     "the feature level");
+        } else if (level < FeatureLevel.SERVED) {
+            log.info(
+                    "migrating the cluster from feature level {} to {}",
+                    level,
+                    FeatureLevel.SERVED);
+            propose(new Command.Migrate(), "the migration");
         }
         if (!topicDefaults.equals(proposer.state().ledger().defaults())) {
             propose(new Command.AdoptTopicDefaults(topicDefaults), "the default topic settings");

@@ -11,7 +11,6 @@ import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -223,9 +222,6 @@ final class ClusterUpkeep {
     private List<Command> drains(ControllerState state, long now) {
         List<Integer> givenUp = givenUp(state, now);
         Optional<Sizes> sizes = survey.poll(state.image(), now);
-        if (state.image().featureLevel() < FeatureLevel.ENDING_MOVES) {
-            sizes = Optional.of(Sizes.NONE); // the figures only explain paused copies
-        }
         if (sizes.isEmpty()) {
             return List.of();
         }

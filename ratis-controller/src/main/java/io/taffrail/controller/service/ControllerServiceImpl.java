@@ -154,10 +154,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                 applied -> answers.of(request, applied));
     }
 
-    /**
-     * Raises the feature level to the highest one of this software. The command is proposed only if
-     * it will be accepted, because older controllers cannot read it.
-     */
+    /** Raises the feature level to the highest one of this software. */
     private CompletableFuture<Applied> finalizeFeatureLevel(boolean dryRun) {
         requireActive();
         return survey.ask()
@@ -165,8 +162,7 @@ final class ControllerServiceImpl extends ControllerServiceGrpc.ControllerServic
                         controllers -> {
                             Command command =
                                     new Command.FinalizeFeatureLevel(FeatureLevel.MAX, controllers);
-                            CompletableFuture<Applied> checked = decideOnly(command);
-                            return dryRun ? checked : propose(command);
+                            return dryRun ? decideOnly(command) : propose(command);
                         });
     }
 

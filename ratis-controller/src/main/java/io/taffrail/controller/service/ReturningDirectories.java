@@ -3,22 +3,17 @@ package io.taffrail.controller.service;
 
 import io.grpc.Status;
 import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.DirectoryReturn;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Proposer of the steps of {@link DirectoryReturn} that precede a broker's session (P18). Runs on
  * the controller's thread.
  */
 final class ReturningDirectories {
-    private static final Logger LOG = LoggerFactory.getLogger(ReturningDirectories.class);
-
     private final Proposer proposer;
 
     /**
@@ -33,23 +28,13 @@ final class ReturningDirectories {
     /**
      * Proposes the next step for a broker that opens a session. Returns normally if none is left.
      *
-     * @param awaitsDirectory whether the process opens no log until its directory is online
      * @throws io.grpc.StatusRuntimeException UNAVAILABLE while a step is in progress, which makes
      *     the broker try again
      */
-    void advance(Command.RegisterBroker process, boolean awaitsDirectory) {
+    void advance(Command.RegisterBroker process) {
         steps.values().removeIf(CompletableFuture::isDone);
         if (!steps.containsKey(process.brokerId())) {
-            ControllerState state = proposer.state();
-            Optional<Command> step = DirectoryReturn.proceed(state, process);
-            if (step.isEmpty() && awaitsDirectory) {
-                step = DirectoryReturn.begin(state, process);
-                step.ifPresent(
-                        first ->
-                                LOG.info(
-                                        "bringing the offline directory of broker {} back",
-                                        process.brokerId()));
-            }
+            Optional<Command> step = DirectoryReturn.proceed(proposer.state(), process);
             if (step.isEmpty()) {
                 return;
             }

@@ -22,6 +22,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.util.ArrayList;
@@ -247,7 +248,8 @@ final class SessionDuties {
         Command.RegisterBroker command =
                 BrokerCommands.toModel(
                         request.toBuilder().setReplaceLostDisk(replaceLostDisks).build());
-        returning.advance(command, request.getAwaitsDirectory());
+        requireServedLevel(command);
+        returning.advance(command);
         requireNoTwin(command);
         requireDisk(command);
         sessions.limits().report(request);
@@ -258,6 +260,21 @@ final class SessionDuties {
                 .filter(known -> known.incarnationId().equals(command.incarnationId()))
                 .ifPresent(known -> excuseUntil(proposed, known.brokerId()));
         then(proposed, applied -> registered(stream, applied), stream::end);
+    }
+
+    /**
+     * Refuses a broker that ran on through a migration, for example behind a network partition
+     * (P31). The decision would accept it, because its process is still the registered one.
+     */
+    private static void requireServedLevel(Command.RegisterBroker command) {
+        if (command.maxFeatureLevel() < FeatureLevel.SERVED) {
+            throw Status.FAILED_PRECONDITION
+                    .withDescription(
+                            ("the cluster has been upgraded, but broker %d still runs version %s:"
+                                            + " start a newer version of Taffrail on this node")
+                                    .formatted(command.brokerId(), command.softwareVersion()))
+                    .asRuntimeException();
+        }
     }
 
     /**

@@ -4,8 +4,10 @@ package io.taffrail.controller.decide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.cluster.BrokerEntry;
+import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.model.cluster.StandIn;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,8 +42,27 @@ class DirectoryReturnTest {
                 id, history.epoch(id), OptionalLong.empty(), true, broker(id).incarnationId());
     }
 
+    /** Takes step 1 as the builds of level 2 did, and then the steps that this build finishes. */
     private void takeSteps(Command.RegisterBroker process) {
-        Optional<Command> step = DirectoryReturn.begin(history.state(), process);
+        registerStandIn(process.brokerId());
+        finishSteps(process);
+    }
+
+    private void registerStandIn(int id) {
+        DirectoryId standIn = StandIn.of(History.directory(id));
+        Command.DirectoryClaim empty =
+                new Command.DirectoryClaim(
+                        standIn, OptionalLong.empty(), OptionalLong.empty(), false);
+        assertThat(
+                        history.apply(
+                                        History.registration(
+                                                id, empty, true, history.epoch(id), standIn.uuid()))
+                                .refusal())
+                .isEmpty();
+    }
+
+    private void finishSteps(Command.RegisterBroker process) {
+        Optional<Command> step = DirectoryReturn.proceed(history.state(), process);
         while (step.isPresent()) {
             assertThat(history.apply(step.get()).refusal()).isEmpty();
             step = DirectoryReturn.proceed(history.state(), process);
@@ -85,23 +106,27 @@ class DirectoryReturnTest {
     }
 
     @Test
-    void aLateRequestDoesNotUndoALaterFailure() {
+    void aReturnThatBeganBeforeAMigrationEndsAfterIt() {
         history.brokers(1).topic(Map.of(), 1);
         failDisks(1);
         Command.RegisterBroker process = restart(1);
-        takeSteps(process);
-        failDisks(1);
-        assertThat(DirectoryReturn.begin(history.state(), process)).isEmpty();
+        registerStandIn(1);
+
+        history.apply(new Command.Migrate());
+        finishSteps(process);
+        unfenceAndElect(1);
+
+        assertThat(broker(1).online(History.directory(1))).isTrue();
+        assertThat(history.partition().leader()).hasValue(1);
     }
 
     @Test
-    void aDirectoryWithAFaultyLastCopyReturnsAfterFinalizing() {
+    void aDirectoryWithAFaultyLastCopyReturnsAfterAMigration() {
         history.brokers(1).topic(Map.of(), 1);
         history.report(1, ReplicaFault.CORRUPT);
         failDisks(1);
-        assertThat(DirectoryReturn.begin(history.state(), restart(1))).isEmpty();
 
-        history.apply(new Command.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
+        history.apply(new Command.Migrate());
         history.registerAfterCleanStop(1);
         history.unfence(1);
         assertThat(history.partition().leader()).hasValue(1);

@@ -52,8 +52,18 @@ class FeatureLevelTest {
     }
 
     @Test
+    void aMigrationIgnoresOlderBrokersButAFinalizeDoesNot() {
+        history.releasedBroker(1);
+        assertThat(history.apply(new Command.Migrate()).refusal()).isEmpty();
+        assertThat(level()).isEqualTo(FeatureLevel.SERVED);
+        assertThat(history.apply(new Command.Migrate()).changes()).isEmpty();
+        assertThat(raise().refusal().orElseThrow().message()).contains("node 1 (version released");
+    }
+
+    @Test
     void neverFalls() {
         raise();
+        history.apply(new Command.Migrate());
         history.apply(new FinalizeFeatureLevel(FeatureLevel.MIN, List.of()));
         assertThat(level()).isEqualTo(FeatureLevel.MAX);
     }

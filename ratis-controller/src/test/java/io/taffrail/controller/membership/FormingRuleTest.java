@@ -54,6 +54,28 @@ class FormingRuleTest {
                 new NodeSoftware(name.nodeId(), FeatureLevel.MAX, "test"));
     }
 
+    @Test
+    void aControllerNeitherFormsNorJoinsAGroupWithAVersionBefore11() {
+        for (Introduction other : List.of(empty(peer(2)), runs(peer(2), GROUP))) {
+            Introduction old =
+                    new Introduction(
+                            other.self(),
+                            other.controllers(),
+                            other.written(),
+                            other.running(),
+                            other.configuration(),
+                            new NodeSoftware(2, 4, "1.0.0"));
+            assertThat(next(empty(otherDisk(1)), old))
+                    .isInstanceOfSatisfying(
+                            FormingStep.Stop.class,
+                            stop ->
+                                    assertThat(stop.why())
+                                            .contains(
+                                                    "controller 2 runs a version before 1.1",
+                                                    "stop all nodes"));
+        }
+    }
+
     private static FormingStep next(Introduction self, Introduction... others) {
         return next(Optional.empty(), self, others);
     }

@@ -180,6 +180,7 @@ final class SampleCommands {
                     Command.AdoptTopicDefaults.of(CONFIGS),
                     new Command.FinalizeFeatureLevel(
                             2, List.of(new Command.NodeSoftware(7, 3, "1.2.3"))),
+                    new Command.Migrate(),
                     new Command.ProveMajority(),
                     new Command.AlterAccess(
                             new AccessChange(

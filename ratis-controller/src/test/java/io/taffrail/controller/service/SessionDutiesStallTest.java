@@ -10,6 +10,7 @@ import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.service.ClusterUpkeepTest.LocalLog;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.StreamStub;
 import java.time.Duration;
@@ -41,7 +42,7 @@ class SessionDutiesStallTest {
                                     .setBrokerId(1)
                                     .setIncarnationId(DirectoryIdTranslator.toProto(new UUID(2, 2)))
                                     .setMinFeatureLevel(1)
-                                    .setMaxFeatureLevel(1)
+                                    .setMaxFeatureLevel(FeatureLevel.MAX)
                                     .addDirectories(
                                             DirectoryRegistration.newBuilder()
                                                     .setDirectoryId(

@@ -16,6 +16,7 @@ import io.taffrail.controller.service.ClusterUpkeepTest.LocalLog;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.StreamStub;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ class SessionDutiesTest {
                 .setBrokerId(1)
                 .setIncarnationId(DirectoryIdTranslator.toProto(UUID.randomUUID()))
                 .setMinFeatureLevel(1)
-                .setMaxFeatureLevel(1)
+                .setMaxFeatureLevel(FeatureLevel.MAX)
                 .addDirectories(
                         DirectoryRegistration.newBuilder()
                                 .setDirectoryId(DirectoryIdTranslator.toProto(directory)))
@@ -72,6 +73,22 @@ class SessionDutiesTest {
 
         assertThat(duties.missingDiskBrokerIds()).containsExactly(1);
         assertThat(log.proposed).hasSize(before);
+    }
+
+    /** Its process is still the registered one, which the decision would accept again (P31). */
+    @Test
+    void anOlderBrokerThatRanOnThroughTheMigrationIsRefused() {
+        RegisterBroker older =
+                registration(OLD).toBuilder()
+                        .setMaxFeatureLevel(4)
+                        .setSoftwareVersion("1.0.0")
+                        .build();
+        assertThat(log.propose(BrokerCommands.toModel(older))).isCompleted();
+        assertThat(log.propose(new Command.Migrate())).isCompleted();
+
+        assertThatThrownBy(() -> duties.register(null, older))
+                .hasMessageStartingWith("FAILED_PRECONDITION")
+                .hasMessageContaining("broker 1 still runs version 1.0.0");
     }
 
     /** An operator can unregister a broker as soon as its process has ended. */

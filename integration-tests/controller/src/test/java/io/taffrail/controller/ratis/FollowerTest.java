@@ -2,8 +2,10 @@
 package io.taffrail.controller.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.controller.ControllerSettings;
+import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
 import io.taffrail.controller.membership.Formation;
 import io.taffrail.controller.quorum.PeerName;
@@ -16,7 +18,6 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
@@ -55,7 +56,7 @@ class FollowerTest {
     private static final PeerName FOLLOWER = new PeerName(1, TestSettings.DIRECTORY);
 
     @TempDir private Path folder;
-    private final Queue<Long> roomAsked = new ConcurrentLinkedQueue<>();
+    private final TestHome home = new TestHome();
 
     private final BlockingQueue<CompletableFuture<AppendEntriesReplyProto>> replies =
             new LinkedBlockingQueue<>();
@@ -83,7 +84,7 @@ class FollowerTest {
                             .isEqualTo(AppendResult.SUCCESS);
                     next = acknowledged + 1;
                 }
-                assertThat(roomAsked)
+                assertThat(home.roomAsked())
                         .as("room for the start and for entries, but not for heartbeats")
                         .hasSize(1 + 2 * ROUNDS)
                         .startsWith(0L, (long) entries(0, 1).getSerializedSize());
@@ -122,6 +123,32 @@ class FollowerTest {
                 assertThat(install(channel, TERM, 8, members(5, LEADER, FOLLOWER)))
                         .isEqualTo(InstallSnapshotResult.ALREADY_INSTALLED);
                 assertThat(file).as("written again").doesNotExist();
+            } finally {
+                channel.shutdownNow();
+            }
+        }
+    }
+
+    /** Otherwise an older build could start on the stored entries, and skip the migration (P31). */
+    @Test
+    void storesFencedEntriesOnlyAfterItHasRaisedItsFormat() throws Exception {
+        var request = entries(0, 1).toBuilder();
+        request.getServerRequestBuilder().setReplyId(ByteString.copyFromUtf8(FOLLOWER + "@6"));
+        try (RaftMember member = follower()) {
+            ManagedChannel channel = channelTo(member);
+            try {
+                var stub = RaftServerProtocolServiceGrpc.newStub(channel);
+                home.fail(true);
+                stub.appendEntries(into(replies)).onNext(request.build());
+                assertThatThrownBy(() -> reply(replies)).hasMessageContaining("the disk fails");
+                var stream = stub.appendEntries(into(replies));
+                stream.onNext(after(0).build());
+                assertThat(reply(replies).getResult()).isEqualTo(AppendResult.INCONSISTENCY);
+
+                home.fail(false);
+                stream.onNext(request.build());
+                assertThat(reply(replies).getResult()).isEqualTo(AppendResult.SUCCESS);
+                assertThat(home.format()).isEqualTo(6);
             } finally {
                 channel.shutdownNow();
             }
@@ -172,7 +199,7 @@ class FollowerTest {
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), FOLLOWER);
         directory.open();
         directory.store(formation);
-        return new RaftStart(settings, directory, new RecordedEvents(), roomAsked::add)
+        return new RaftStart(settings, directory, new RecordedEvents(), home)
                 .start(formation, List.of(), Optional.empty());
     }
 

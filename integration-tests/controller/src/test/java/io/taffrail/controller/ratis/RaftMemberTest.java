@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
+import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
@@ -72,7 +73,7 @@ class RaftMemberTest {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        return new RaftStart(settings, directory, events, bytes -> {})
+        return new RaftStart(settings, directory, events, new TestHome())
                 .start(formation, List.of(), Optional.empty());
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.controller.ControllerSettings;
+import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
 import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.Reply;
@@ -77,7 +78,7 @@ class RaftPowerCutTest {
         }
         RecordedEvents events = new RecordedEvents();
         RaftMember member =
-                new RaftStart(settings, directory, events, bytes -> {}, disk)
+                new RaftStart(settings, directory, events, new TestHome(), disk)
                         .start(found.orElseThrow(), List.of(), Optional.empty());
         if (others.length == 0) {
             assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS))
