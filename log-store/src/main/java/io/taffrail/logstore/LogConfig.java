@@ -55,7 +55,7 @@ public record LogConfig(
                     OptionalLong.empty(),
                     Duration.ofDays(1),
                     1 << 20,
-                    4 << 10);
+                    4 << 10, Duration.ZERO, Duration.ofMillis(Long.MAX_VALUE), CompactionPolicy.EAGER);
 
     /**
      * Maximum size of a decompressed batch, as a multiple of {@link #maxMessageBytes}. Protects
@@ -100,67 +100,6 @@ public record LogConfig(
                 "message.timestamp.after.max.ms",
                 maxTimestampAhead,
                 "at least 0");
-    }
-
-    /** Creates settings with {@link CompactionPolicy#EAGER}. */
-    public LogConfig(
-            FlushPolicy flush,
-            TimestampType timestampType,
-            boolean compact,
-            boolean delete,
-            int segmentBytes,
-            Duration segmentAge,
-            Optional<Duration> retentionAge,
-            OptionalLong retentionBytes,
-            Duration deleteRetention,
-            int maxMessageBytes,
-            int indexIntervalBytes,
-            Duration minCompactionLag,
-            Duration maxTimestampAhead) {
-        this(
-                flush,
-                timestampType,
-                compact,
-                delete,
-                segmentBytes,
-                segmentAge,
-                retentionAge,
-                retentionBytes,
-                deleteRetention,
-                maxMessageBytes,
-                indexIntervalBytes,
-                minCompactionLag,
-                maxTimestampAhead,
-                CompactionPolicy.EAGER);
-    }
-
-    /** Creates settings without a lag of compaction, and without a limit for timestamps. */
-    public LogConfig(
-            FlushPolicy flush,
-            TimestampType timestampType,
-            boolean compact,
-            boolean delete,
-            int segmentBytes,
-            Duration segmentAge,
-            Optional<Duration> retentionAge,
-            OptionalLong retentionBytes,
-            Duration deleteRetention,
-            int maxMessageBytes,
-            int indexIntervalBytes) {
-        this(
-                flush,
-                timestampType,
-                compact,
-                delete,
-                segmentBytes,
-                segmentAge,
-                retentionAge,
-                retentionBytes,
-                deleteRetention,
-                maxMessageBytes,
-                indexIntervalBytes,
-                Duration.ZERO,
-                Duration.ofMillis(Long.MAX_VALUE));
     }
 
     private static void require(boolean holds, String key, Object value, String allowed) {

@@ -18,10 +18,10 @@ class DecommissionProgressTest {
     private void look(int left, int stuck) {
         progress.update(
                 new DecommissionStatus(
-                        new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.ACTIVE, false, true),
+                        new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.ACTIVE, false, true, 0, false, "", ""),
                         left,
                         OptionalLong.of(2_000_000),
-                        IntStream.range(0, stuck).mapToObj(n -> PartitionRef.of("t", n)).toList()));
+                        IntStream.range(0, stuck).mapToObj(n -> PartitionRef.of("t", n)).toList(), Optional.empty()));
     }
 
     @Test
@@ -92,7 +92,7 @@ class DecommissionProgressTest {
 
     @Test
     void doesNotAskToStopADeadBroker() {
-        progress.update(new DecommissionStatus(dead(), 0, OptionalLong.empty(), List.of()));
+        progress.update(new DecommissionStatus(dead(), 0, OptionalLong.empty(), List.of(), Optional.empty()));
 
         assertThat(progress.sentence(3, Optional.of(false)))
                 .isEqualTo("broker 3 is empty and down: run 'taffrail broker unregister 3'");
@@ -123,6 +123,6 @@ class DecommissionProgressTest {
     }
 
     private static BrokerSummary dead() {
-        return new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.FENCED, false, true);
+        return new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.FENCED, false, true, 0, false, "", "");
     }
 }

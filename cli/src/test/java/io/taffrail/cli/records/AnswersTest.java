@@ -10,12 +10,14 @@ import io.taffrail.cli.Streams;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -84,6 +86,27 @@ class AnswersTest {
             for (int n = 0; n < failuresAtFlush.size(); n++) {
                 sent.get(n).completeExceptionally(failuresAtFlush.get(n));
             }
+        }
+
+        @Override
+        public CompletableFuture<RecordMetadata> append(
+                PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+            throw new AssertionError("unexpected append");
+        }
+
+        @Override
+        public void flush(Duration timeout) {
+            flush();
+        }
+
+        @Override
+        public ProducerStats stats() {
+            throw new AssertionError("unexpected stats");
+        }
+
+        @Override
+        public Optional<TaffrailException> lastFailure() {
+            return Optional.empty();
         }
 
         @Override

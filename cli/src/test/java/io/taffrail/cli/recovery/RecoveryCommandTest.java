@@ -9,6 +9,7 @@ import io.taffrail.cli.Cli;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.model.TopicId;
@@ -155,7 +156,7 @@ class RecoveryCommandTest {
     @Test
     void thePlanListsALogWhoseJournalIsMissing() throws IOException {
         assertThat(plan(1).out()).doesNotContain("damaged replica");
-        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1).write(new NioFileSystem(), log());
+        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1, TombstoneAges.UNKNOWN).write(new NioFileSystem(), log());
 
         requireDamagedReplica();
     }

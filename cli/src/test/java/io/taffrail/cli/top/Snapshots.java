@@ -46,7 +46,7 @@ final class Snapshots {
                         1,
                         1,
                         IntStream.range(0, brokers).mapToObj(Snapshots::broker).toList(),
-                        new ClusterHealth(topics.length, partitions, 0, 0, 0, 0, 0)),
+                        new ClusterHealth(topics.length, partitions, 0, 0, 0, 0, 0, 0)),
                 List.of(new HealthProblem("broker 2 is fenced", "start it")),
                 List.of(topics));
     }
@@ -60,7 +60,7 @@ final class Snapshots {
                 "",
                 id == 2 ? State.FENCED : State.ACTIVE,
                 false,
-                false);
+                false, 0, false, "", "");
     }
 
     static Snapshot.Topic topic(
@@ -75,7 +75,7 @@ final class Snapshots {
                         false,
                         "murmur2",
                         List.of(),
-                        List.of(partitions)));
+                        List.of(partitions), Optional.empty()));
     }
 
     /**
@@ -117,7 +117,7 @@ final class Snapshots {
                 List.of(),
                 leader.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(new PartitionOffsets(0, OptionalLong.of(logEnd), logEnd)));
+                        : Optional.of(new PartitionOffsets(0, OptionalLong.of(logEnd), logEnd)), Optional.empty());
     }
 
     static PartitionDescription tiered(

@@ -89,9 +89,7 @@ public interface Admin {
      * cluster has its name or its id. Fails with INVALID_CONFIG if the store cannot be used, has
      * several such topics, or if retention would delete restored records at once.
      */
-    default CompletableFuture<RestoredTopic> restoreTopic(TopicRestore restore) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<RestoredTopic> restoreTopic(TopicRestore restore);
 
     /** Lists all topics except Taffrail's internal ones, ordered by name. */
     default CompletableFuture<List<TopicSummary>> listTopics() {
@@ -205,10 +203,8 @@ public interface Admin {
      *
      * @param replicationFactor new number of replicas of each partition, at least 1
      */
-    default CompletableFuture<ReassignmentPlan> planReplicationFactor(
-            String topic, int replicationFactor) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<ReassignmentPlan> planReplicationFactor(
+            String topic, int replicationFactor);
 
     /**
      * Lists the moves in progress, ordered by topic and partition.
@@ -273,17 +269,13 @@ public interface Admin {
     CompletableFuture<ActiveController> transferControllerLeadership(OptionalInt nodeId);
 
     /** Lists consumer groups whose ids have this prefix, ordered by id. Empty lists all. */
-    default CompletableFuture<List<GroupSummary>> listGroups(String idPrefix) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<GroupSummary>> listGroups(String idPrefix);
 
     /**
      * Describes a consumer group with its members, committed positions and lag. Fails with
      * UNKNOWN_GROUP.
      */
-    default CompletableFuture<GroupDescription> describeGroup(String groupId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<GroupDescription> describeGroup(String groupId);
 
     /**
      * Sets the committed positions of a consumer group, forwards or backwards. Running members
@@ -291,26 +283,20 @@ public interface Admin {
      * that names a topic creates an unknown group; other resets fail with UNKNOWN_GROUP. Fails with
      * GROUP_NOT_EMPTY while the group is leased.
      */
-    default CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset);
 
     /**
      * Deletes a consumer group with its committed positions. Fails with GROUP_NOT_EMPTY while it
      * has members or is leased, and with UNKNOWN_GROUP.
      */
-    default CompletableFuture<Void> deleteGroup(String groupId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> deleteGroup(String groupId);
 
     /**
      * Deletes the positions of a consumer group in one topic, which then no longer counts for its
      * lag. Members that read other topics may run. Fails with GROUP_NOT_EMPTY while a member reads
      * this one, with UNKNOWN_TOPIC if it is not among the group's topics, and with UNKNOWN_GROUP.
      */
-    default CompletableFuture<Void> deleteGroupOffsets(String groupId, String topic) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> deleteGroupOffsets(String groupId, String topic);
 
     /**
      * Raises the cluster's feature level to the newest one, after all nodes were upgraded. Older
@@ -319,9 +305,7 @@ public interface Admin {
      *
      * @param validateOnly whether to check this without raising the level
      */
-    default CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly);
 
     /**
      * Reports the present state of the cluster, and then every change until the watch is closed.
@@ -335,72 +319,50 @@ public interface Admin {
      * Adds and removes access rules, and sets quotas, in one step. Returns false if they were as
      * requested already.
      */
-    default CompletableFuture<Boolean> alterAccess(AccessChange change) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Boolean> alterAccess(AccessChange change);
 
     /** Returns all access rules and quotas. */
-    default CompletableFuture<AccessPolicy> describeAccess() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<AccessPolicy> describeAccess();
 
     /** Returns the users with passwords, ordered by name. */
-    default CompletableFuture<List<UserDescription>> listUsers() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<UserDescription>> listUsers();
 
     /** Returns whether a principal has a permission, and through which rule. */
-    default CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission);
 
     /** Returns who this client is for the brokers, and what it may do. Needs no permission. */
-    default CompletableFuture<Caller> describeCaller() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Caller> describeCaller();
 
     /** Returns whether the cluster is healthy, with the causes and remedies of its problems. */
-    default CompletableFuture<HealthVerdict> describeHealth() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<HealthVerdict> describeHealth();
 
     /**
      * Returns a node's configuration, ordered by name, or an empty list if the broker does not
      * answer. Needs ADMIN on the cluster. Fails with UNKNOWN_BROKER.
      */
-    default CompletableFuture<List<BrokerSetting>> describeBrokerSettings(int brokerId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<BrokerSetting>> describeBrokerSettings(int brokerId);
 
     /** Lists topics as {@link #listTopics(String, boolean)} does, with sizes and counters. */
-    default CompletableFuture<List<TopicStatistics>> listTopicStatistics(
-            String namePrefix, boolean includeInternal) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<TopicStatistics>> listTopicStatistics(
+            String namePrefix, boolean includeInternal);
 
     /**
      * Lists consumer groups as {@link #listGroups} does, with their lag.
      *
      * @param topic lists only the groups that read this topic, with their lag in it; empty lists
-     *     all. Fails with NODE_TOO_OLD while a broker does not know this filter
+     *     all
      */
-    default CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic);
 
     /**
      * Lists the transactions that readers wait for.
      *
      * @param groupId lists only the transactions of this group; empty lists all
      */
-    default CompletableFuture<TransactionListing> listTransactions(String groupId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TransactionListing> listTransactions(String groupId);
 
     /** Returns the writers of a group. An unknown group has none. */
-    default CompletableFuture<WriterListing> describeWriters(String groupId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<WriterListing> describeWriters(String groupId);
 
     /**
      * Closes a writer, which aborts all that it has not committed. May be repeated. Fails with
@@ -408,9 +370,7 @@ public interface Admin {
      *
      * @return the number of transactions that the writer has committed
      */
-    default CompletableFuture<Integer> abortTransaction(String groupId, long writerId) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Integer> abortTransaction(String groupId, long writerId);
 
     /**
      * Aborts a transaction in one partition without asking its coordinator. Use it only if the
@@ -418,10 +378,8 @@ public interface Admin {
      * records while others keep theirs. Needs ADMIN on the cluster. Fails with UNKNOWN_PRODUCER if
      * the transaction is not open there.
      */
-    default CompletableFuture<Void> forceAbortTransaction(
-            long writerId, int number, PartitionRef partition) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> forceAbortTransaction(
+            long writerId, int number, PartitionRef partition);
 
     /**
      * Creates a work queue, and its dead topic. Succeeds if it exists with the same settings.
@@ -429,123 +387,85 @@ public interface Admin {
      *
      * @param start position in the topic; not an offset
      */
-    default CompletableFuture<QueueSettings> createQueue(
-            String queue, QueueSettings settings, StartFrom start) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<QueueSettings> createQueue(
+            String queue, QueueSettings settings, StartFrom start);
 
     /**
      * Creates a work queue as {@link #createQueue} does, but also succeeds, with a warning, if it
      * has other settings. They stay as they are. Another topic, dead topic or order is still an
      * error.
      */
-    default CompletableFuture<QueueSettings> ensureQueue(
-            String queue, QueueSettings settings, StartFrom start) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<QueueSettings> ensureQueue(
+            String queue, QueueSettings settings, StartFrom start);
 
     /** Replaces all settings of a work queue. Its two topics and its order cannot change. */
-    default CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<QueueSettings> alterQueue(String queue, QueueSettings settings);
 
     /** Lists the work queues with their figures, ordered by name. */
-    default CompletableFuture<List<QueueDescription>> listQueues() {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<QueueDescription>> listQueues();
 
     /** Describes a work queue. Fails with UNKNOWN_GROUP. */
-    default CompletableFuture<QueueDescription> describeQueue(String queue) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<QueueDescription> describeQueue(String queue);
 
     /** Describes a job of a work queue, in any state. */
-    default CompletableFuture<TaskDescription> describeTask(String queue, TaskName job) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TaskDescription> describeTask(String queue, TaskName job);
 
     /** Does the same for 1 to 100 jobs, in their order. */
-    default CompletableFuture<List<TaskDescription>> describeTasks(
-            String queue, List<TaskName> jobs) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<TaskDescription>> describeTasks(
+            String queue, List<TaskName> jobs);
 
     /**
      * Lists the first unfinished jobs of a work queue that have one of the states, or any if none
      * is given.
      */
-    default CompletableFuture<List<TaskDescription>> listTasks(
-            String queue, Set<TaskState> states, int limit) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<TaskDescription>> listTasks(
+            String queue, Set<TaskState> states, int limit);
 
     /**
      * Finds the first jobs of a work queue that have a key, in any state. A broker reads the whole
      * topic for that.
      */
-    default CompletableFuture<List<TaskDescription>> findTasks(
-            String queue, byte[] key, int limit) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<TaskDescription>> findTasks(
+            String queue, byte[] key, int limit);
 
     /**
      * Ends an unfinished job. If its previous state is HELD, the worker is told, and may still
      * finish it.
      */
-    default CompletableFuture<TaskChange> cancelTask(String queue, TaskName job) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TaskChange> cancelTask(String queue, TaskName job);
 
     /** Runs a job now that waits for its due time or for a retry. */
-    default CompletableFuture<TaskChange> retryTask(String queue, TaskName job) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TaskChange> retryTask(String queue, TaskName job);
 
     /** Runs the dead letter of a job now, with new attempts. */
-    default CompletableFuture<TaskChange> redriveTask(String queue, TaskName job) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TaskChange> redriveTask(String queue, TaskName job);
 
     /** Ends the dead letter of a job, so that no redrive runs it. */
-    default CompletableFuture<TaskChange> discardTask(String queue, TaskName job) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<TaskChange> discardTask(String queue, TaskName job);
 
     /** Lets a work queue deliver no tasks until it is resumed. Running ones continue. */
-    default CompletableFuture<Void> pauseQueue(String queue) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> pauseQueue(String queue);
 
     /** Ends the pause of a work queue. */
-    default CompletableFuture<Void> resumeQueue(String queue) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> resumeQueue(String queue);
 
     /**
      * Limits the tasks that a work queue delivers to all its workers. {@link
      * Double#POSITIVE_INFINITY} removes the limit.
      */
-    default CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> limitQueue(String queue, double tasksPerSecond);
 
     /** Lets the dead letters of a work queue become tasks again. Completes with their number. */
-    default CompletableFuture<Long> redriveQueue(String queue) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Long> redriveQueue(String queue);
 
     /**
      * Forgets the unfinished tasks of a work queue, and lets it continue at another position, which
      * is not an offset.
      */
-    default CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to);
 
     /**
      * Deletes a work queue, but not its topics. Fails with GROUP_NOT_EMPTY while it has workers.
      */
-    default CompletableFuture<Void> deleteQueue(String queue) {
-        return CompletableFuture.failedFuture(new UnsupportedOperationException());
-    }
+    CompletableFuture<Void> deleteQueue(String queue);
 }

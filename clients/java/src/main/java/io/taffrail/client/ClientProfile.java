@@ -22,11 +22,6 @@ public record ClientProfile(String bootstrap, Credentials credentials, String ra
     private static final String FILE_VARIABLE = "TAFFRAIL_CLIENT_CONFIG";
     private static final String PROFILE_VARIABLE = "TAFFRAIL_PROFILE";
 
-    /** Creates a profile without a rack. */
-    public ClientProfile(String bootstrap, Credentials credentials) {
-        this(bootstrap, credentials, "");
-    }
-
     /**
      * Reads a profile. Variables count before the file, unless the caller names a profile: then
      * they are ignored, because they may belong to another cluster.

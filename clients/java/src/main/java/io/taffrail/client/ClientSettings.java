@@ -81,59 +81,6 @@ public record ClientSettings(
     }
 
     /**
-     * Creates settings with the defaults of {@code waitForBroker}, {@code exitTimeout} and {@code
-     * rack}.
-     */
-    public ClientSettings(
-            List<HostPort> bootstrap,
-            String clientId,
-            Duration connectTimeout,
-            Duration requestTimeout,
-            Duration keepAlive,
-            Credentials credentials,
-            Optional<String> clusterId) {
-        this(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                true,
-                Duration.ofSeconds(10),
-                "");
-    }
-
-    /** Creates settings without a cluster id. */
-    public ClientSettings(
-            List<HostPort> bootstrap,
-            String clientId,
-            Duration connectTimeout,
-            Duration requestTimeout,
-            Duration keepAlive,
-            Credentials credentials) {
-        this(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                Optional.empty());
-    }
-
-    /** Creates settings without credentials. */
-    public ClientSettings(
-            List<HostPort> bootstrap,
-            String clientId,
-            Duration connectTimeout,
-            Duration requestTimeout,
-            Duration keepAlive) {
-        this(bootstrap, clientId, connectTimeout, requestTimeout, keepAlive, Credentials.NONE);
-    }
-
-    /**
      * Returns default settings for a cluster.
      *
      * @param bootstrap addresses of one or more brokers, {@code host:port,host:port,…}
@@ -145,7 +92,7 @@ public record ClientSettings(
                 "taffrail-java",
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(30),
-                Duration.ofSeconds(20));
+                Duration.ofSeconds(20), Credentials.NONE, Optional.empty(), true, Duration.ofSeconds(10), "");
     }
 
     public ClientSettings withClientId(String value) {

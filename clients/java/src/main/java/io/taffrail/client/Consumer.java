@@ -122,9 +122,7 @@ public interface Consumer extends AutoCloseable {
      * answered since. The consumer keeps retrying by itself. Use this to show people why no records
      * arrive.
      */
-    default Optional<TaffrailException> lastFailure() {
-        return Optional.empty();
-    }
+    Optional<TaffrailException> lastFailure();
 
     /**
      * Interrupts the waiting {@link #poll}, which returns at once. If no call is waiting, the next

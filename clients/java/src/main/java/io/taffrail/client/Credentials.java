@@ -56,32 +56,13 @@ public record Credentials(
         }
     }
 
-    /** Creates credentials that consist of files and perhaps a token. */
-    public Credentials(
-            Optional<Path> tlsCa,
-            Optional<Path> tlsCert,
-            Optional<Path> tlsKey,
-            Optional<Path> tokenFile,
-            Optional<String> token) {
-        this(
-                tlsCa,
-                tlsCert,
-                tlsKey,
-                tokenFile,
-                token,
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty(),
-                Optional.empty());
-    }
-
     /** Creates credentials that consist of files. */
     public Credentials(
             Optional<Path> tlsCa,
             Optional<Path> tlsCert,
             Optional<Path> tlsKey,
             Optional<Path> tokenFile) {
-        this(tlsCa, tlsCert, tlsKey, tokenFile, Optional.empty());
+        this(tlsCa, tlsCert, tlsKey, tokenFile, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
     }
 
     public Credentials withCa(Path file) {

@@ -66,17 +66,13 @@ public interface GroupConsumer extends AutoCloseable {
      * or 32 MiB, or until the timeout. The partitions get equal shares. It returns earlier when the
      * assignment changes, and does not follow the application's pace.
      */
-    default List<ConsumerRecord> poll(int maxRecords, Duration timeout) {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot collect");
-    }
+    List<ConsumerRecord> poll(int maxRecords, Duration timeout);
 
     /**
      * Returns the member's health, lag and counters. Does not wait for a broker. After the first
      * call, the member asks for the ends of its partitions every 5 s.
      */
-    default ConsumerStats stats() {
-        throw new UnsupportedOperationException(getClass().getName() + " has no statistics");
-    }
+    ConsumerStats stats();
 
     /**
      * Returns the partitions that this member reads, as of the last {@link #poll}. During an outage

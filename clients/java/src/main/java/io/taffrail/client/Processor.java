@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Doubts;
 import io.taffrail.client.process.FailurePolicy;
 import io.taffrail.client.process.Processing;
 import java.time.Duration;
@@ -9,8 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Member of a consumer group that passes records to a handler, and repeats those that fail.
@@ -20,12 +17,11 @@ import org.slf4j.LoggerFactory;
  * }</pre>
  *
  * <p>A record is committed once it and all before it in its partition are finished. Partitions take
- * turns. One thread calls {@link #process}, {@link #processBatches} or {@link #run}, once. It also
+ * turns. One thread calls {@link #process} or {@link #processBatches}, once. It also
  * runs the {@link AssignmentListener}, never beside a handler of the same partitions. Any thread
  * may call {@link #stop} and {@link #stats}.
  */
 public final class Processor {
-    private static final Logger LOG = LoggerFactory.getLogger(Processor.class);
     private static final int MAX_CONCURRENCY = 10_000;
 
     /**
@@ -101,7 +97,7 @@ public final class Processor {
     public void process(int concurrency, Handler handler) throws InterruptedException {
         Positive.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
         processing.records(
-                concurrency, Objects.requireNonNull(handler, "handler"), retryingPolicy());
+                concurrency, Objects.requireNonNull(handler, "handler"), policy());
     }
 
     /**
@@ -118,36 +114,15 @@ public final class Processor {
         Positive.check("maxRecords", maxRecords, 1, Integer.MAX_VALUE);
         Positive.checkNotNegative("maxWait", maxWait);
         processing.batches(
-                maxRecords, maxWait, Objects.requireNonNull(handler, "handler"), retryingPolicy());
+                maxRecords, maxWait, Objects.requireNonNull(handler, "handler"), policy());
     }
 
-    private FailurePolicy retryingPolicy() {
+    private FailurePolicy policy() {
         if (!autoCommit) {
             throw new IllegalArgumentException(
                     "a processor commits by itself: remove withAutoCommit(false)");
         }
-        return FailurePolicy.ofProcess(retry);
-    }
-
-    /**
-     * <b>Deprecated:</b> call {@link #process(Handler)}, with {@link OnFailure#SKIP} if records may
-     * be skipped.
-     *
-     * <p>Processes records as that method does, but <b>by default skips a record</b> after its last
-     * attempt. It also ends if an outage keeps a dead letter from being stored.
-     */
-    public void run(Handler handler) throws InterruptedException {
-        Objects.requireNonNull(handler, "handler");
-        if (!autoCommit) {
-            Doubts.warn("a processor ignores autoCommit = false, and commits by itself");
-        }
-        if (retry.onFailure().isEmpty() && retry.deadLetterTopic().isEmpty()) {
-            LOG.warn(
-                    "records that fail {} times will be skipped; call process, or choose RETRY, STOP,"
-                            + " DEAD_LETTER or SKIP with RetrySettings.withOnFailure",
-                    retry.attempts());
-        }
-        processing.records(1, handler, FailurePolicy.ofRun(retry));
+        return FailurePolicy.of(retry);
     }
 
     /** Ends the processing after the attempts that are in progress. Does not wait for them. */

@@ -42,10 +42,8 @@ public interface Producer extends AutoCloseable {
      * @throws IllegalArgumentException if there is no record, or one names another topic or
      *     partition
      */
-    default CompletableFuture<RecordMetadata> append(
-            PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot append");
-    }
+    CompletableFuture<RecordMetadata> append(
+            PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset);
 
     /**
      * Sends all queued records without lingering, and waits until each one is acknowledged or has
@@ -63,23 +61,17 @@ public interface Producer extends AutoCloseable {
      * @throws TaffrailException with the code DEADLINE_EXCEEDED if records still wait. The producer
      *     keeps them, and continues to send them.
      */
-    default void flush(Duration timeout) {
-        throw new UnsupportedOperationException(getClass().getName() + " has no time limit");
-    }
+    void flush(Duration timeout);
 
     /** Returns the producer's health and counters. Does not wait for a broker. */
-    default ProducerStats stats() {
-        throw new UnsupportedOperationException(getClass().getName() + " has no statistics");
-    }
+    ProducerStats stats();
 
     /**
      * Returns why the last attempt to send records failed, or empty if a record was acknowledged
      * since. The producer keeps retrying by itself. Use this to show people why records are not
      * acknowledged.
      */
-    default Optional<TaffrailException> lastFailure() {
-        return Optional.empty();
-    }
+    Optional<TaffrailException> lastFailure();
 
     /**
      * Returns the number of partitions of a topic. Waits for the topic's metadata as {@link #send}

@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param backoff time before the second attempt. It doubles for each further one, up to 30 s
  * @param deadLetterTopic topic that stores the record after its last attempt
  * @param onFailure reaction to a record that keeps failing. Default: DEAD_LETTER if there is such a
- *     topic. Otherwise RETRY, but SKIP in {@link Processor#run}
+ *     topic. Otherwise RETRY
  */
 public record RetrySettings(
         int attempts,
@@ -28,14 +28,9 @@ public record RetrySettings(
         Objects.requireNonNull(onFailure, "onFailure");
     }
 
-    /** Creates settings without a choice of {@link OnFailure}. */
-    public RetrySettings(int attempts, Duration backoff, Optional<String> deadLetterTopic) {
-        this(attempts, backoff, deadLetterTopic, Optional.empty());
-    }
-
     /** Returns three attempts, a back-off of 1 s, and no dead-letter topic. */
     public static RetrySettings defaults() {
-        return new RetrySettings(3, Duration.ofSeconds(1), Optional.empty());
+        return new RetrySettings(3, Duration.ofSeconds(1), Optional.empty(), Optional.empty());
     }
 
     public RetrySettings withAttempts(int value) {

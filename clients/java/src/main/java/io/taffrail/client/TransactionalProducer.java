@@ -38,9 +38,7 @@ public interface TransactionalProducer extends AutoCloseable {
      * @throws TaffrailException if no writer can be opened. The call may be repeated.
      * @throws IllegalStateException if the producer has no name
      */
-    default void fence() {
-        throw new UnsupportedOperationException(getClass().getName() + " cannot fence");
-    }
+    void fence();
 
     /**
      * Adds a record to the transaction. Blocks while the producer's buffer is full. If the record

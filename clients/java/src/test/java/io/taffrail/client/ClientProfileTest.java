@@ -47,7 +47,7 @@ class ClientProfileTest {
                                 "a:1",
                                 Credentials.NONE
                                         .withCa(folder.resolve("ca"))
-                                        .withTokenFile(home.resolve("token"))));
+                                        .withTokenFile(home.resolve("token")), ""));
     }
 
     @Test
@@ -69,8 +69,8 @@ class ClientProfileTest {
                                 "d:1",
                                 Credentials.NONE
                                         .withCa(folder.resolve("ca"))
-                                        .withCertificate(Path.of("c"), Path.of("k"))));
-        assertThat(load("prod")).isEqualTo(new ClientProfile("b:1,c:1", Credentials.NONE));
+                                        .withCertificate(Path.of("c"), Path.of("k")), ""));
+        assertThat(load("prod")).isEqualTo(new ClientProfile("b:1,c:1", Credentials.NONE, ""));
     }
 
     @ParameterizedTest
@@ -126,7 +126,7 @@ class ClientProfileTest {
                 "no: &base {bootstrap: 'a:1', tls-ca: ca}\n1.10: {<<: *base, bootstrap: 'b:1', tls-ca: null}");
 
         assertThat(load("no").bootstrap()).isEqualTo("a:1");
-        assertThat(load("1.10")).isEqualTo(new ClientProfile("b:1", Credentials.NONE));
+        assertThat(load("1.10")).isEqualTo(new ClientProfile("b:1", Credentials.NONE, ""));
     }
 
     @Test
@@ -134,7 +134,7 @@ class ClientProfileTest {
         write("prod: {tls-ca: ca}");
 
         assertThat(ClientProfile.load(Optional.of("prod"), Optional.of("d:1"), environment))
-                .isEqualTo(new ClientProfile("d:1", Credentials.NONE.withCa(folder.resolve("ca"))));
+                .isEqualTo(new ClientProfile("d:1", Credentials.NONE.withCa(folder.resolve("ca")), ""));
     }
 
     @Test

@@ -132,13 +132,13 @@ class OptionsTest {
                             RETRY,
                             "onFailure",
                             each ->
-                                    FailurePolicy.ofProcess(
+                                    FailurePolicy.of(
                                             each.withOnFailure(OnFailure.DEAD_LETTER))),
                     refused(
                             RETRY,
                             "deadLetterTopic",
                             each ->
-                                    FailurePolicy.ofProcess(
+                                    FailurePolicy.of(
                                             each.withDeadLetterTopic("d")
                                                     .withOnFailure(OnFailure.SKIP))),
                     warned(

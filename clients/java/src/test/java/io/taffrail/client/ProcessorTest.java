@@ -240,13 +240,13 @@ class ProcessorTest {
     @Test
     void anErrorIsNeverSkipped() {
         store(0, 3);
-        Processor processor = processor(QUICKLY);
+        Processor processor = processor(QUICKLY.withOnFailure(OnFailure.SKIP));
 
-        assertThatThrownBy(() -> processor.run(record -> assertThat(record.offset()).isZero()))
+        assertThatThrownBy(() -> processor.process(record -> assertThat(record.offset()).isZero()))
                 .isInstanceOf(AssertionError.class);
         assertThat(groups.committed("t", 0)).isEqualTo(1);
         assertThat(processor.stats().healthy()).isFalse();
-        assertThatThrownBy(() -> processor.run(record -> {}))
+        assertThatThrownBy(() -> processor.process(record -> {}))
                 .hasMessageContaining("started already");
     }
 
@@ -270,7 +270,7 @@ class ProcessorTest {
 
     @Test
     void aMissingHandlerIsNoFailedAttempt() {
-        assertThatThrownBy(() -> processor(QUICKLY).run(null)).hasMessage("handler");
+        assertThatThrownBy(() -> processor(QUICKLY).process(null)).hasMessage("handler");
     }
 
     @Test
@@ -282,7 +282,7 @@ class ProcessorTest {
                     throw new IOException("interrupted");
                 };
 
-        assertThatThrownBy(() -> processor(QUICKLY.withAttempts(1)).run(interrupted))
+        assertThatThrownBy(() -> processor(QUICKLY.withAttempts(1).withOnFailure(OnFailure.SKIP)).process(interrupted))
                 .isInstanceOf(InterruptedException.class);
         assertThat(groups.committed("t", 0)).isZero();
     }

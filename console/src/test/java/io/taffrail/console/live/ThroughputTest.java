@@ -7,6 +7,7 @@ import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 class ThroughputTest {
@@ -21,7 +22,7 @@ class ThroughputTest {
                 seconds * 1_000,
                 List.of(
                         new TopicStatistics(
-                                ORDERS, 1, 0, 0, 0, 0, records, bytes, 2 * bytes, epoch)));
+                                ORDERS, 1, 0, 0, 0, 0, records, bytes, 2 * bytes, epoch, 0, Optional.empty())));
     }
 
     @Test

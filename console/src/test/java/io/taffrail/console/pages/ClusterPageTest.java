@@ -31,7 +31,7 @@ class ClusterPageTest {
                     4,
                     4,
                     List.of(),
-                    new ClusterHealth(1, 1, 0, 0, 0, 0, 0));
+                    new ClusterHealth(1, 1, 0, 0, 0, 0, 0, 0));
     private static final HealthProblem LOSS =
             new HealthProblem(
                     "1 partition may have lost acknowledged records (<x>-0)", "run accept-loss");
@@ -66,7 +66,7 @@ class ClusterPageTest {
     }
 
     private static String health(List<HealthProblem> problems, List<HealthProblem> notices) {
-        String page = page(new HealthVerdict(CLUSTER, problems, notices));
+        String page = page(new HealthVerdict(CLUSTER, problems, notices, Optional.empty()));
         int start = page.indexOf("<section id=\"health\"");
         return page.substring(start, page.indexOf("</section>", start));
     }
@@ -95,7 +95,7 @@ class ClusterPageTest {
 
         assertThat(page(new HealthVerdict(CLUSTER, List.of(), List.of(), time)))
                 .containsPattern("(?s)Age of the newest backup.{0,80}3 ?h");
-        assertThat(page(new HealthVerdict(CLUSTER, List.of(), List.of())))
+        assertThat(page(new HealthVerdict(CLUSTER, List.of(), List.of(), Optional.empty())))
                 .doesNotContain("newest backup");
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.testsupport.ForwardingFileSystem;
@@ -80,7 +81,7 @@ enum JournalBug {
                     of.highWatermark(),
                     of.tombstoneHorizon(),
                     of.compactedEndOffset(),
-                    key);
+                    key, TombstoneAges.UNKNOWN);
         }
     }
 

@@ -177,22 +177,7 @@ class LogDamageTest {
             RecoveryReport report = log.recoveryReport();
             assertThat(report.outcome()).isEqualTo(Outcome.SUSPECT);
             assertThat(report.lostItsEnd()).isEqualTo(isLoss);
-            assertThat(copyWithReleasedConstructor(report)).isEqualTo(report);
         }
-    }
-
-    private static RecoveryReport copyWithReleasedConstructor(RecoveryReport report) {
-        return new RecoveryReport(
-                report.partition(),
-                report.outcome(),
-                report.logStartOffset(),
-                report.logEndOffset(),
-                report.lastEpoch(),
-                report.knownDurableEndOffset(),
-                report.bytesCut(),
-                report.bytesScanned(),
-                report.damage(),
-                report.notes());
     }
 
     @Test

@@ -44,26 +44,6 @@ public record Checkpoint(
 
     private static final String KIND = "taffrail-checkpoint 1";
 
-    /** Creates a checkpoint without the ages of tombstones. */
-    public Checkpoint(
-            TopicPartition partition,
-            long recoveryPoint,
-            long logStartOffset,
-            long highWatermark,
-            long tombstoneHorizon,
-            long compactedEndOffset,
-            long journalKey) {
-        this(
-                partition,
-                recoveryPoint,
-                logStartOffset,
-                highWatermark,
-                tombstoneHorizon,
-                compactedEndOffset,
-                journalKey,
-                TombstoneAges.UNKNOWN);
-    }
-
     /** Creates the checkpoint of a log that does not depend on the journal. */
     public Checkpoint(
             TopicPartition partition,

@@ -49,33 +49,4 @@ public record RecoveryReport(
         /** Bytes before the tail are not what was written. Nothing was truncated. */
         CORRUPT
     }
-
-    /**
-     * Creates a report that has lost its end if a note is the meaning of one of {@link
-     * Suspicion#ofLosses}. Only for released programs, which have no other way to say so.
-     */
-    public RecoveryReport(
-            TopicPartition partition,
-            Outcome outcome,
-            long logStartOffset,
-            long logEndOffset,
-            OptionalInt lastEpoch,
-            long knownDurableEndOffset,
-            long bytesCut,
-            long bytesScanned,
-            List<DamagedRange> damage,
-            List<String> notes) {
-        this(
-                partition,
-                outcome,
-                logStartOffset,
-                logEndOffset,
-                lastEpoch,
-                knownDurableEndOffset,
-                bytesCut,
-                bytesScanned,
-                damage,
-                notes,
-                Suspicion.ofLosses().stream().map(Suspicion::meaning).anyMatch(notes::contains));
-    }
 }

@@ -33,67 +33,6 @@ public record BrokerSummary(
         String removalObstacle,
         String diskProblem) {
 
-    /** Creates a summary of a broker whose disk works. */
-    public BrokerSummary(
-            int brokerId,
-            long brokerEpoch,
-            String address,
-            String rack,
-            State state,
-            boolean readOnly,
-            boolean decommissioning,
-            int outOfSyncReplicaCount,
-            boolean safeToRemove,
-            String removalObstacle) {
-        this(
-                brokerId,
-                brokerEpoch,
-                address,
-                rack,
-                state,
-                readOnly,
-                decommissioning,
-                outOfSyncReplicaCount,
-                safeToRemove,
-                removalObstacle,
-                "");
-    }
-
-    /** Creates a summary of a broker whose replicas are all in sync. */
-    public BrokerSummary(
-            int brokerId,
-            long brokerEpoch,
-            String address,
-            String rack,
-            State state,
-            boolean readOnly,
-            boolean decommissioning) {
-        this(brokerId, brokerEpoch, address, rack, state, readOnly, decommissioning, 0);
-    }
-
-    /** Creates a summary without a statement about the broker's removal. */
-    public BrokerSummary(
-            int brokerId,
-            long brokerEpoch,
-            String address,
-            String rack,
-            State state,
-            boolean readOnly,
-            boolean decommissioning,
-            int outOfSyncReplicaCount) {
-        this(
-                brokerId,
-                brokerEpoch,
-                address,
-                rack,
-                state,
-                readOnly,
-                decommissioning,
-                outOfSyncReplicaCount,
-                false,
-                "");
-    }
-
     /** States of a broker, as the controllers see it. */
     public enum State {
         UNKNOWN,

@@ -24,23 +24,4 @@ public record ClusterHealth(
         int reassigningPartitionCount,
         int faultyReplicaCount,
         int contradictedPartitionCount) {
-    /** Creates the health of a cluster without contradicted partitions. */
-    public ClusterHealth(
-            int topicCount,
-            int partitionCount,
-            int leaderlessPartitionCount,
-            int underMinIsrPartitionCount,
-            int underReplicatedPartitionCount,
-            int reassigningPartitionCount,
-            int faultyReplicaCount) {
-        this(
-                topicCount,
-                partitionCount,
-                leaderlessPartitionCount,
-                underMinIsrPartitionCount,
-                underReplicatedPartitionCount,
-                reassigningPartitionCount,
-                faultyReplicaCount,
-                0);
-    }
 }

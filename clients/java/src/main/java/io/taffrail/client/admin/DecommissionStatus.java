@@ -27,13 +27,4 @@ public record DecommissionStatus(
     public DecommissionStatus {
         stuckPartitions = List.copyOf(stuckPartitions);
     }
-
-    /** Creates a status without a shortage of disk space. */
-    public DecommissionStatus(
-            BrokerSummary broker,
-            int remainingReplicaCount,
-            OptionalLong remainingBytes,
-            List<PartitionRef> stuckPartitions) {
-        this(broker, remainingReplicaCount, remainingBytes, stuckPartitions, Optional.empty());
-    }
 }

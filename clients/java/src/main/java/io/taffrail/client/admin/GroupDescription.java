@@ -19,10 +19,4 @@ public record GroupDescription(
         partitions = List.copyOf(partitions);
         missingTopics = List.copyOf(missingTopics);
     }
-
-    /** Creates a description without missing topics. */
-    public GroupDescription(
-            GroupSummary group, List<GroupMember> members, List<GroupProgress> partitions) {
-        this(group, members, partitions, List.of());
-    }
 }

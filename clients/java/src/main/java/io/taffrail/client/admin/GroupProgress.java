@@ -33,25 +33,4 @@ public record GroupProgress(
         Optional<Duration> lagTime,
         Optional<Instant> commitTime,
         boolean hasOffset) {
-    /** Creates the progress in a partition that has a position. */
-    public GroupProgress(
-            PartitionRef partition,
-            long offset,
-            OptionalInt leaderEpoch,
-            String metadata,
-            String memberId,
-            OptionalLong lagRecords,
-            Optional<Duration> lagTime,
-            Optional<Instant> commitTime) {
-        this(
-                partition,
-                offset,
-                leaderEpoch,
-                metadata,
-                memberId,
-                lagRecords,
-                lagTime,
-                commitTime,
-                true);
-    }
 }

@@ -15,8 +15,4 @@ public record GroupSummary(
         int memberCount,
         String leaseHolder,
         String leaseProtocol) {
-    /** Creates the summary of a group without a lease. */
-    public GroupSummary(String groupId, GroupKind kind, GroupState state, int memberCount) {
-        this(groupId, kind, state, memberCount, "", "");
-    }
 }

@@ -23,17 +23,6 @@ public record HealthVerdict(
         notices = List.copyOf(notices);
     }
 
-    /** Creates a verdict on a cluster without backups. */
-    public HealthVerdict(
-            ClusterDescription cluster, List<HealthProblem> problems, List<HealthProblem> notices) {
-        this(cluster, problems, notices, Optional.empty());
-    }
-
-    /** Creates a verdict without notices. */
-    public HealthVerdict(ClusterDescription cluster, List<HealthProblem> problems) {
-        this(cluster, problems, List.of());
-    }
-
     public boolean healthy() {
         return problems.isEmpty();
     }

@@ -49,38 +49,6 @@ public record PartitionDescription(
         removingBrokerIds = List.copyOf(removingBrokerIds);
     }
 
-    /** Creates the state of a partition that is not tiered. */
-    public PartitionDescription(
-            int partition,
-            OptionalInt leaderId,
-            int leaderEpoch,
-            long partitionEpoch,
-            List<ReplicaDescription> replicas,
-            List<Integer> isr,
-            List<Integer> elr,
-            OptionalInt lastKnownLeaderId,
-            int effectiveMinIsr,
-            boolean recovering,
-            List<Integer> addingBrokerIds,
-            List<Integer> removingBrokerIds,
-            Optional<PartitionOffsets> offsets) {
-        this(
-                partition,
-                leaderId,
-                leaderEpoch,
-                partitionEpoch,
-                replicas,
-                isr,
-                elr,
-                lastKnownLeaderId,
-                effectiveMinIsr,
-                recovering,
-                addingBrokerIds,
-                removingBrokerIds,
-                offsets,
-                Optional.empty());
-    }
-
     /**
      * Returns the number of replicas that the partition has when its reassignment, if any, has
      * ended.

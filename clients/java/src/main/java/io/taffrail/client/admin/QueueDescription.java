@@ -55,46 +55,6 @@ public record QueueDescription(
         double ratePerSecond,
         long cancelledTotal,
         List<Worker> firstWorkers) {
-    /** Creates a description with the figures of version 1.0.0. */
-    public QueueDescription(
-            String queue,
-            QueueSettings settings,
-            int workers,
-            OptionalLong unread,
-            int waiting,
-            int delayed,
-            int held,
-            int dying,
-            OptionalLong deadLetters,
-            long deadTotal,
-            long expiredTotal,
-            Optional<Duration> oldestAge,
-            String problem,
-            List<Partition> partitions) {
-        this(
-                queue,
-                settings,
-                workers,
-                unread,
-                waiting,
-                delayed,
-                held,
-                dying,
-                deadLetters,
-                deadTotal,
-                expiredTotal,
-                oldestAge,
-                problem,
-                partitions,
-                0,
-                Optional.empty(),
-                false,
-                false,
-                false,
-                0,
-                0,
-                List.of());
-    }
 
     /**
      * Progress in one partition.

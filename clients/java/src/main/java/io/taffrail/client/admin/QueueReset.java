@@ -16,14 +16,4 @@ public record QueueReset(
         int dropped,
         long skipped,
         boolean skippedExact) {
-    /** Creates a result in which each offset counts as a record. */
-    public QueueReset(int partition, long previousOffset, long offset, int dropped) {
-        this(
-                partition,
-                previousOffset,
-                offset,
-                dropped,
-                Math.max(0, offset - previousOffset),
-                false);
-    }
 }

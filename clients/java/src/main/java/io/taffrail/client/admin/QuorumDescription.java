@@ -31,47 +31,4 @@ public record QuorumDescription(
         slowDiskBrokerIds = List.copyOf(slowDiskBrokerIds);
         missingDiskBrokerIds = List.copyOf(missingDiskBrokerIds);
     }
-
-    /** Creates a description of controllers that know of no problem with a disk. */
-    public QuorumDescription(
-            long term,
-            int leaderId,
-            long lastLogIndex,
-            long commitIndex,
-            long appliedIndex,
-            OptionalLong snapshotIndex,
-            List<QuorumPeer> peers,
-            List<SharedNodeId> sharedNodeIds) {
-        this(
-                term,
-                leaderId,
-                lastLogIndex,
-                commitIndex,
-                appliedIndex,
-                snapshotIndex,
-                peers,
-                sharedNodeIds,
-                List.of(),
-                List.of());
-    }
-
-    /** Creates a description of controllers whose nodes all have their own ids. */
-    public QuorumDescription(
-            long term,
-            int leaderId,
-            long lastLogIndex,
-            long commitIndex,
-            long appliedIndex,
-            OptionalLong snapshotIndex,
-            List<QuorumPeer> peers) {
-        this(
-                term,
-                leaderId,
-                lastLogIndex,
-                commitIndex,
-                appliedIndex,
-                snapshotIndex,
-                peers,
-                List.of());
-    }
 }

@@ -35,9 +35,4 @@ public record ReassignmentPlan(
         brokers = List.copyOf(brokers);
         warnings = List.copyOf(warnings);
     }
-
-    /** Creates a plan without sizes and warnings. */
-    public ReassignmentPlan(List<PartitionReassignment> reassignments, int movedReplicaCount) {
-        this(reassignments, movedReplicaCount, List.of(), List.of());
-    }
 }

@@ -31,13 +31,4 @@ public record RestoredTopic(
         losses = List.copyOf(losses);
         warnings = List.copyOf(warnings);
     }
-
-    /** Creates the result of a restore without a loss. */
-    public RestoredTopic(
-            TopicDescription topic,
-            String sourceTierId,
-            List<Integer> missingPartitions,
-            boolean existed) {
-        this(topic, sourceTierId, missingPartitions, existed, List.of(), 0, 0, List.of());
-    }
 }

@@ -30,26 +30,4 @@ public record TopicDescription(
         configs = List.copyOf(configs);
         partitions = List.copyOf(partitions);
     }
-
-    /** Creates the details of a topic that is not tiered. */
-    public TopicDescription(
-            String topic,
-            TopicId topicId,
-            int partitionCount,
-            int replicationFactor,
-            boolean internal,
-            String partitioner,
-            List<ConfigEntry> configs,
-            List<PartitionDescription> partitions) {
-        this(
-                topic,
-                topicId,
-                partitionCount,
-                replicationFactor,
-                internal,
-                partitioner,
-                configs,
-                partitions,
-                Optional.empty());
-    }
 }

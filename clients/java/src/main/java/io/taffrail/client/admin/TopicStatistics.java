@@ -33,32 +33,6 @@ public record TopicStatistics(
         long counterEpoch,
         long remoteBytes,
         Optional<Duration> uploadLag) {
-    /** Creates the sums of a topic that is not tiered. */
-    public TopicStatistics(
-            TopicSummary topic,
-            int reportedPartitionCount,
-            int underReplicatedPartitionCount,
-            int leaderlessPartitionCount,
-            long sizeBytes,
-            long offsetCount,
-            long appendedRecords,
-            long receivedBytes,
-            long servedBytes,
-            long counterEpoch) {
-        this(
-                topic,
-                reportedPartitionCount,
-                underReplicatedPartitionCount,
-                leaderlessPartitionCount,
-                sizeBytes,
-                offsetCount,
-                appendedRecords,
-                receivedBytes,
-                servedBytes,
-                counterEpoch,
-                0,
-                Optional.empty());
-    }
 
     /**
      * Returns whether the counters of an earlier answer can be subtracted from these, for a rate.

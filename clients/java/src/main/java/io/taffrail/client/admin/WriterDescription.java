@@ -29,26 +29,4 @@ public record WriterDescription(
         Instant usedTime,
         int unmarkedCount,
         String groupId) {
-
-    /** Creates a description with an empty group. */
-    public WriterDescription(
-            long writerId,
-            String name,
-            String memberId,
-            Duration timeout,
-            int committedCount,
-            Optional<String> closedCause,
-            Instant usedTime,
-            int unmarkedCount) {
-        this(
-                writerId,
-                name,
-                memberId,
-                timeout,
-                committedCount,
-                closedCause,
-                usedTime,
-                unmarkedCount,
-                "");
-    }
 }

@@ -129,10 +129,7 @@ final class DeadLetterTopic implements AutoCloseable {
         if (!(failure instanceof TaffrailException why)) {
             throw new CompletionException(failure);
         }
-        boolean waits =
-                connection.channels().wasAnswered()
-                        ? policy.outlivesOutages()
-                        : !connection.settings().waitForBroker();
+        boolean waits = connection.channels().wasAnswered() || !connection.settings().waitForBroker();
         if (!why.retriable() || !waits) {
             throw why;
         }

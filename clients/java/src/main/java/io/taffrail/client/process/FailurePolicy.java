@@ -12,12 +12,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * Decisions about a handler that has thrown. Immutable.
- *
- * @param outlivesOutages whether the processor keeps trying after passing failures of the cluster
- */
-public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outlivesOutages) {
+/** Decisions about a handler that has thrown. Immutable. */
+public record FailurePolicy(RetrySettings retry, OnFailure choice) {
     private static final Duration LONGEST_DOUBLED = Duration.ofSeconds(30);
 
     /** Limit for a chain of causes, which may be a circle. */
@@ -35,17 +31,10 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice, boolean outli
         }
     }
 
-    public static FailurePolicy ofProcess(RetrySettings retry) {
-        return new FailurePolicy(retry, choose(retry, OnFailure.RETRY), true);
-    }
-
-    public static FailurePolicy ofRun(RetrySettings retry) {
-        return new FailurePolicy(retry, choose(retry, OnFailure.SKIP), false);
-    }
-
-    private static OnFailure choose(RetrySettings retry, OnFailure usual) {
-        return retry.onFailure()
-                .orElse(retry.deadLetterTopic().isPresent() ? OnFailure.DEAD_LETTER : usual);
+    public static FailurePolicy of(RetrySettings retry) {
+        OnFailure usual =
+                retry.deadLetterTopic().isPresent() ? OnFailure.DEAD_LETTER : OnFailure.RETRY;
+        return new FailurePolicy(retry, retry.onFailure().orElse(usual));
     }
 
     /** Returns the reaction to so many failed attempts. */

@@ -33,7 +33,6 @@ final class HandlerLoop<T extends Schedule.Task> {
     private final Schedule<T> schedule;
     private final Ownership ownership;
     private final Workers<T> workers;
-    private final FailurePolicy policy;
     private final Counters counters;
     private final AtomicBoolean stopped;
     private final BiConsumer<T, Outcome> onOutcome = this::apply;
@@ -45,14 +44,12 @@ final class HandlerLoop<T extends Schedule.Task> {
             Schedule<T> schedule,
             Ownership ownership,
             Workers<T> workers,
-            FailurePolicy policy,
             Counters counters,
             AtomicBoolean stopped) {
         this.input = input;
         this.schedule = schedule;
         this.ownership = ownership;
         this.workers = workers;
-        this.policy = policy;
         this.counters = counters;
         this.stopped = stopped;
     }
@@ -177,7 +174,7 @@ final class HandlerLoop<T extends Schedule.Task> {
             if ((schedule.retrying() > 0 || !workers.areIdle()) && Thread.interrupted()) {
                 throw new InterruptedException("interrupted while records were unfinished");
             }
-            if (policy.outlivesOutages() && e.is(LogError.BAD_CREDENTIALS) && e.retriable()) {
+            if (e.is(LogError.BAD_CREDENTIALS) && e.retriable()) {
                 return List.of(); // the token may still be renewed
             }
             throw e;

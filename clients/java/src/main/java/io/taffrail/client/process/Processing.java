@@ -89,7 +89,7 @@ public final class Processing {
             deadLetters.requireTopic();
             var ownership = new Ownership(input, schedule, listener, offsets, policy);
             var workers = new Workers<T>(concurrency, attempts, this, consumer::wakeup);
-            new HandlerLoop<>(input, schedule, ownership, workers, policy, counters, stopped).run();
+            new HandlerLoop<>(input, schedule, ownership, workers, counters, stopped).run();
         } catch (InterruptedException | TaffrailException e) {
             // Applications take an interrupt for a normal end, so it must not hide a lost output.
             boolean isInterrupt =

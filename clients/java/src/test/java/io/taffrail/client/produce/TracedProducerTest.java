@@ -15,6 +15,7 @@ import io.opentelemetry.sdk.trace.data.SpanData;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.LogError;
@@ -22,6 +23,7 @@ import io.taffrail.model.batch.RecordHeader;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -51,6 +53,27 @@ class TracedProducerTest {
 
         @Override
         public void flush() {}
+
+        @Override
+        public CompletableFuture<RecordMetadata> append(
+                PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
+            throw new AssertionError("unexpected append");
+        }
+
+        @Override
+        public void flush(Duration timeout) {
+            flush();
+        }
+
+        @Override
+        public ProducerStats stats() {
+            throw new AssertionError("unexpected stats");
+        }
+
+        @Override
+        public Optional<TaffrailException> lastFailure() {
+            return Optional.empty();
+        }
 
         @Override
         public int partitionCount(String topic) {

@@ -34,6 +34,9 @@ class TracedTransactionalProducerTest {
 
     private final class OneOutcome implements TransactionalProducer {
         @Override
+        public void fence() {}
+
+        @Override
         public void send(ProducerRecord record) {
             sent.add(record);
         }
