@@ -2,6 +2,7 @@
 """Tests how consumers live with the event loop and with cancellation."""
 
 import asyncio
+import contextlib
 import threading
 import time
 import unittest
@@ -100,7 +101,7 @@ class AioConsumerTest(ConsumerCase, unittest.IsolatedAsyncioTestCase):
         forms = (
             loop,
             poll,
-            lambda: consumer.run(handle, on_failure="stop"),
+            lambda: consumer.process(handle, on_failure="stop"),
             lambda: consumer.process_batches(lambda each: handle(*each), max_records=1),
         )
         for number, form in enumerate(forms):
@@ -126,3 +127,49 @@ class AioConsumerTest(ConsumerCase, unittest.IsolatedAsyncioTestCase):
             await client.send(self.topic, "d")
             await transact()
             self.assertEqual({b"d", b"e"}, {(await anext(records)).value for _ in range(2)})
+
+    async def time_out(self, records):
+        with contextlib.suppress(TimeoutError):
+            async with asyncio.timeout(None) as limit:
+                async for record in records:
+                    if record.offset == 2:
+                        limit.reschedule(0)
+
+    async def test_a_commit_right_after_break_covers_the_last_record(self):
+        consumer = self.consume(auto_commit=False)
+        async for record in consumer:
+            if record.offset == 1:
+                break
+        await consumer.commit()
+        await asyncio.to_thread(self.assert_leaves_at, 2)
+
+    async def test_after_a_time_out_a_member_leaves_at_aclose(self):
+        async with contextlib.aclosing(aiter(self.consume())) as records:
+            await self.time_out(records)
+        self.assert_leaves_at(3)
+
+    async def test_after_a_time_out_a_member_leaves_when_it_is_dropped(self):
+        await self.time_out(self.consume())
+        await asyncio.to_thread(self.assert_leaves_at, 3)
+
+    async def test_after_a_time_out_a_member_leaves_when_it_stays_unused(self):
+        consumer = self.consume(release_timeout=1)
+        await self.time_out(consumer)
+        await asyncio.to_thread(self.assert_leaves_at, 3)
+
+    async def test_after_a_time_out_a_member_leaves_for_its_successor(self):
+        first = self.consume(release_timeout=600)
+        await self.time_out(first)
+        await self.client.send(self.topic, "d")
+        async with asyncio.timeout(60):
+            self.assertEqual(3, (await anext(aiter(self.consume()))).offset)
+        await asyncio.to_thread(self.assert_leaves_at, 3)
+
+    async def test_the_result_of_a_handler_may_be_awaitable_as_the_rows_of_some_orms_are(self):
+        async def handle(_):
+            consumer.stop()
+            return self.client
+
+        consumer = self.consume()
+        await consumer.process(handle)
+        self.assert_leaves_at(1)

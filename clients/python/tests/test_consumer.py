@@ -2,12 +2,15 @@
 """Tests wrong use, signals and the end of consumers with threads."""
 
 import asyncio
+import enum
 import json
+import math
 import signal
 import sys
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 from unittest import mock
 
 from consumer_case import NODE, ConsumerCase
@@ -35,7 +38,7 @@ class ConsumerTest(ConsumerCase):
         terms = {"on_failure": "skip", "attempts": 1}
         with self.consume() as consumer, self.assertLogs("taffrail"):
             for handler in asyncio.sleep, generator, None, lambda: None, *hidden:
-                self.assertRaises(TypeError, consumer.run, handler, **terms)
+                self.assertRaises(TypeError, consumer.process, handler, **terms)
                 self.assertRaises(TypeError, consumer.process, handler, concurrency=2, **terms)
                 self.assertRaises(TypeError, consumer.process_batches, handler, max_wait=0, **terms)
             self.assertEqual([0, 1, 2], [each.offset for each in consumer.poll(3, 60)])
@@ -252,3 +255,48 @@ class ConsumerTest(ConsumerCase):
         with self.assertRaisesRegex(taffrail.TaffrailError, "CLIENT_CLOSED"):
             for _ in self.client.read(self.topic, until_end=True):
                 self.client.close()
+
+    def test_none_stands_for_false_or_empty(self):
+        client, topic = self.judge, self.topic
+        client.create_topic(f"{topic}-2", None, replicas=None, config=None, exist_ok=None)
+        client.transactional_producer(topic, name=None)
+        self.assertEqual(0, next(iter(client.read(topic, until_end=None, partitions=None))).offset)
+        next(iter(client.consume(topic, topic, auto_commit=None, member_id=None)))
+        client.reset_group(topic, "latest", topic=None)
+        self.assert_leaves_at(3)
+
+    def test_a_name_may_be_bytes_or_a_subclass_of_str(self):
+        for name in self.topic.encode(), enum.Enum("Topics", {"ONE": self.topic}, type=str).ONE:
+            with taffrail.connect(NODE) as client:
+                client.create_topic(name, config={"retention.ms": b"3600000"}, exist_ok="yes")
+                client.send(name, memoryview(b"d"), key=name, headers=[iter((name, name))])
+                client.append(name, [taffrail.NewRecord(bytearray(b"e"))])
+                with client.transactional_producer(self.topic, name=name).transaction() as tx:
+                    tx.send(name, "f")
+                values = [record.value for record in client.read(name, until_end=True)]
+                self.assertEqual([b"d", b"e", b"f"], values[-3:])
+                self.assertEqual(0, next(iter(client.consume([name], name))).offset)
+
+    def test_a_limit_may_be_any_kind_of_number(self):
+        limits = {"buffer_bytes": math.inf, "batch_bytes": 0.1 * 2**20, "linger": False}
+        with taffrail.connect(NODE, delivery_timeout=Decimal(100), **limits) as client:
+            client.send(self.topic, "d").result(math.inf)
+            for limit in math.inf, 1e6, 10**30:
+                lists = client.read(self.topic, until_end=True).batches(limit)
+                self.assertEqual(4, sum(map(len, lists)))
+            consumer = client.consume(self.topic, self.topic, release_timeout=Decimal(60))
+            consumer.process(lambda _: consumer.stop(), on_failure="stop", attempts=10**30)
+
+    def test_a_commit_after_the_end_succeeds_if_all_is_committed(self):
+        consumer = self.judge.consume(self.topic, self.topic, auto_commit=False)
+        for _ in consumer:
+            consumer.commit()
+            break
+        consumer.commit()
+        self.assert_leaves_at(1)
+
+    def test_the_group_of_a_stopped_member_can_be_deleted(self):
+        consumer = self.judge.consume(self.topic, self.topic, auto_commit=False)
+        for _ in consumer:
+            consumer.stop()
+        self.judge.delete_group(self.topic)

@@ -98,7 +98,6 @@ REFUSED = {
     "Consumer.batches": {"max_records": COUNT},
     "Consumer.poll": {"max_records": COUNT, "timeout": TIME},
     "Consumer.commit": {"record": [None, 5]},
-    "Consumer.run": RETRY,
     "Consumer.process": {**RETRY, "concurrency": COUNT},
     "Consumer.process_batches": {**RETRY, "max_records": COUNT, "max_wait": TIME},
 }

@@ -129,7 +129,6 @@ class OutputsTest(OutputsCase):
             "process": lambda: consumer.process(handle),
             "concurrent": lambda: consumer.process(handle, concurrency=2),
             "process_batches": lambda: consumer.process_batches(handle, max_wait=0),
-            "run": lambda: consumer.run(handle, on_failure="stop"),
         }
         for name, loop in loops.items():
             with self.subTest(name), self.consume() as consumer:

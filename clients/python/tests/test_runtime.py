@@ -112,7 +112,7 @@ class RuntimeTest(unittest.TestCase):
 
             async with taffrail.aio.connect(NODE) as client:
                 consumer = client.consume(self.topic, self.topic)
-                task = asyncio.create_task(consumer.run(handle, backoff=600))
+                task = asyncio.create_task(consumer.process(handle, backoff=600))
                 await failed.wait()
                 task.cancel()
                 await asyncio.wait([task])

@@ -116,7 +116,7 @@ class TransactionsTest(unittest.TestCase):
         self.assertRaises(ValueError, self.client.transactional_producer, consumer)
         self.assertRaises(ValueError, consumer.commit)
         self.assertRaises(ValueError, consumer.seek, self.topic, 0, 0)
-        self.assertRaises(ValueError, consumer.run, print)
+        self.assertRaises(ValueError, consumer.process, print)
 
     def test_a_loop_over_single_records_repeats_only_the_aborted_one(self):
         self.client.append(self.topic, [taffrail.NewRecord(value) for value in "abc"])

@@ -124,17 +124,3 @@ class Consumer(Reader, Controls):
         )
         async with self._loop():
             await perform_async(Batches(self._feed, handler, retries).run(max_records, max_wait))
-
-    async def run(
-        self,
-        handler: Callable[[Record], object],
-        *,
-        on_failure: OnFailure | None = None,
-        attempts: int | None = None,
-        backoff: Duration = 1.0,
-        dead_letter: str | None = None,
-    ) -> None:
-        """Deprecated: use `process`, which skips no record unless you ask for that."""
-        retries = self._retries("run", handler, on_failure, attempts, backoff, dead_letter)
-        async with self._loop():
-            await perform_async(one_by_one(self._feed, handler, retries))

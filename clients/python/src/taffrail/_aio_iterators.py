@@ -4,7 +4,7 @@
 import asyncio
 import contextlib
 import time
-from collections.abc import AsyncGenerator, Iterator
+from collections.abc import AsyncIterator, Iterator
 from typing import Any, TypeVar
 
 from taffrail._activity import Activity
@@ -112,18 +112,11 @@ def _watch(task: asyncio.Task[Any], feed: Feed) -> None:
     task.add_done_callback(close)
 
 
-class _Iterator(AsyncGenerator[T, None]):
+class _Iterator(AsyncIterator[T]):
     def __init__(self, feed: Feed, reader: object) -> None:
         self._loop = _Loop(feed)
         self._reader = reader  # which keeps its client open
         self._chunk: Chunk | None = None
-
-    async def asend(self, value: None) -> T:
-        return await self.__anext__()
-
-    async def athrow(self, kind: Any, value: Any = None, traceback: Any = None) -> T:  # noqa: ANN401
-        await self.aclose()
-        raise value if isinstance(value, BaseException) else kind
 
     async def aclose(self) -> None:
         self._chunk = None

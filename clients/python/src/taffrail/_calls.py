@@ -24,13 +24,10 @@ _MAX_CONTEXTS = 100
 
 
 class Call:
-    __slots__ = ("argument", "error", "function", "is_lenient", "result")
+    __slots__ = ("argument", "error", "function", "result")
 
-    def __init__(
-        self, function: Callable[[Any], object], argument: object, is_lenient: bool = False
-    ) -> None:
+    def __init__(self, function: Callable[[Any], object], argument: object) -> None:
         self.function, self.argument = function, argument
-        self.is_lenient = is_lenient  # for `run`, whose programs rely on fewer checks
         self.result: object = None
         self.error: Exception | None = None
 
@@ -70,7 +67,7 @@ def perform(work: Work[T]) -> T:
                     raise KeyboardInterrupt from error
                 step.error = error
             if step.result is not None:
-                refuse_unfinished(step.result, False, step.is_lenient)
+                refuse_unfinished(step.result, False)
     except StopIteration as end:
         return cast(T, end.value)
     finally:
@@ -115,9 +112,7 @@ async def perform_async(
                 if task and cancelling() > requests and is_cancelled():
                     await _raise_if_swallowed(task)
             except asyncio.CancelledError as error:
-                if cancelling() or step.is_lenient:
-                    if not cancelling():
-                        LOG.warning("run() ends, because its handler was cancelled", exc_info=True)
+                if cancelling():
                     raise
                 step.error = RuntimeError("a task or future that it awaited was cancelled")
                 step.error.__cause__ = error
@@ -127,7 +122,7 @@ async def perform_async(
                     raise asyncio.CancelledError from error
                 step.error = error
             if step.result is not None:
-                refuse_unfinished(step.result, True, step.is_lenient)
+                refuse_unfinished(step.result, True)
     except StopIteration as end:
         return cast(T, end.value)
     finally:

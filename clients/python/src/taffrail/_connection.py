@@ -87,7 +87,7 @@ class Connection:
         self.on_answer()
 
     def is_in_cluster(self, channel: grpc.Channel) -> bool:
-        """Asks a broker for its cluster. Older brokers ignore the id that a call expects."""
+        """Asks a broker for its cluster. False while this client does not know its own."""
         return bool(self.headers) and self._cluster_of(channel, _HANDSHAKE_SECONDS) == self.headers
 
     def _cluster_of(self, channel: grpc.Channel, seconds: float) -> Metadata:

@@ -203,21 +203,3 @@ class Consumer(Reader, Controls):
         )
         with self._loop():
             perform(Batches(self._feed, handler, retries).run(max_records, max_wait))
-
-    def run(
-        self,
-        handler: Callable[[Record], object],
-        *,
-        on_failure: OnFailure | None = None,
-        attempts: int | None = None,
-        backoff: Duration = 1.0,
-        dead_letter: str | None = None,
-    ) -> None:
-        """Deprecated: use `process`, which skips no record unless you ask for that.
-
-        Works as `process` with one record at a time, also without `auto_commit`. But without
-        `on_failure` and `dead_letter`, it skips a record after its last attempt.
-        """
-        retries = self._retries("run", handler, on_failure, attempts, backoff, dead_letter)
-        with self._loop():
-            perform(one_by_one(self._feed, handler, retries))

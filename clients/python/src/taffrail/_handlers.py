@@ -8,33 +8,22 @@ from collections.abc import Callable
 from taffrail._backlog import TURN_SECONDS
 from taffrail._calls import Call, Work
 from taffrail._feed import Feed
-from taffrail._outage import LOG
 from taffrail._partition import Chunk
 from taffrail._records import Record, for_attempt
-from taffrail._results import is_left_over
 from taffrail._retries import Retries, attempt
 
 
 def one_by_one(feed: Feed, handler: Callable[[Record], object], retries: Retries) -> Work[None]:
     yield from retries.check()
-    may_warn = is_run = retries.is_run
     while chunk := (yield from feed.next_chunk()):
         until = time.monotonic() + TURN_SECONDS
         chunk.partition.retrying = 0
-        if is_run and chunk.partition.was_paused:  # so that "pause, raise, resume" never skips
-            chunk.partition.failed_attempts, chunk.partition.was_paused = 0, False
         for record in chunk.records:
             chunk.given += 1
-            yield from attempt(call := Call(handler, for_attempt(record), is_run))
+            yield from attempt(call := Call(handler, for_attempt(record)))
             if call.error is not None:
                 yield from _after_failure(feed, retries, chunk, call.error)
                 break
-            if may_warn and call.result is not None and is_left_over(call.result):
-                may_warn = False
-                LOG.warning(
-                    "a handler returns before its work is done, so records are committed before "
-                    "they are processed. Use consumer.process(handler, concurrency=) instead"
-                )
             chunk.done += 1
             feed.mark_done()
             if chunk.interrupted or time.monotonic() > until:

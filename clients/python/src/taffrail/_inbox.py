@@ -431,7 +431,7 @@ class Inbox:
         return wanted
 
     def pause(self, partition: Partition) -> None:
-        partition.paused = partition.was_paused = True
+        partition.paused = True
         self._interrupt(partition)
         self._send(api.ConsumeRequest(paused=[partition.granted]))
 

@@ -189,19 +189,9 @@ class Controls:
         dead_letter: str | None,
     ) -> Retries:
         """Checks the arguments that all calls with a handler have."""
-        is_run = method == "run"
         self._subscription.refuse_with_transactions(method)
         check_function("the handler", handler, self._feed.is_async)
-        if not is_run and not self._subscription.inbox.auto_commit:
+        if not self._subscription.inbox.auto_commit:
             raise ValueError(f"{method}() commits by itself, so it needs auto_commit=True")
-        policy = Policy.of(
-            on_failure, attempts, backoff, dead_letter, "skip" if is_run else "retry"
-        )
-        if on_failure is None and policy.on_failure == "skip":
-            LOG.warning(
-                "in group %s, a record that fails %d times will be skipped. Choose with "
-                "run(on_failure=): 'retry', 'stop', 'dead_letter' or 'skip'",
-                self._subscription.group,
-                policy.attempts,
-            )
-        return Retries(self._feed, self._producer, policy, is_run)
+        policy = Policy.of(on_failure, attempts, backoff, dead_letter)
+        return Retries(self._feed, self._producer, policy)

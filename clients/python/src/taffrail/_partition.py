@@ -69,7 +69,6 @@ class Partition:
         self.resting_until = 0.0
         self.retrying = 0  # records
         self.failed_offset = self.failed_attempts = 0  # with one record at a time
-        self.was_paused = False  # since the last attempt
 
         self.high_watermark: int | None = None
         self.high_watermark_time = 0.0

@@ -80,13 +80,12 @@ class Policy:
         attempts: int | None,
         backoff: Duration,
         dead_letter: str | None,
-        default: OnFailure = "retry",
     ) -> "Policy":
         """Checks the options of a handler, and fills in the missing ones."""
         if dead_letter is not None:
             dead_letter = _checks.text("dead_letter", dead_letter)
         if on_failure is None:
-            on_failure = "dead_letter" if dead_letter else default
+            on_failure = "dead_letter" if dead_letter else "retry"
         if on_failure not in get_args(OnFailure):
             raise ValueError(f"on_failure must be one of {get_args(OnFailure)}, not {on_failure!r}")
         if on_failure == "dead_letter" and not dead_letter:

@@ -36,12 +36,10 @@ def attempt(call: Call, has_policy: bool = True) -> Work[None]:
 class Retries:
     """Effects of a Policy: the log, the counters and dead letters. Thread-safe."""
 
-    def __init__(self, feed: Feed, producer: Producer, policy: Policy, is_run: bool) -> None:
-        """Except in `run`, a dead letter outlives its delivery timeout."""
+    def __init__(self, feed: Feed, producer: Producer, policy: Policy) -> None:
         self._subscription, self._monitor = feed.subscription, feed.monitor
         self._producer = producer
         self._policy = policy
-        self.is_run = is_run
         self._logged = -math.inf
         if policy.dead_letter in self._subscription.terms.membership.topics:
             raise ValueError(f"the dead letters in {policy.dead_letter} would be consumed again")
@@ -124,7 +122,7 @@ class Retries:
             try:
                 return (yield from self._producer.store(topic, letter, is_cancelled)) is not None
             except TaffrailError as failure:
-                if self.is_run or not _errors.is_passing(failure):
+                if not _errors.is_passing(failure):
                     place = "{}-{}@{} in {}".format(*record[:3], topic)
                     failure.message = f"cannot store the dead letter of {place}: {failure.message}"
                     raise
