@@ -46,12 +46,12 @@ func TestWrongUseFailsWithoutABroker(t *testing.T) {
 	token := WithTokenFunc(func(context.Context) (string, error) { return "t", nil })
 	for want, errs := range map[string][]error{
 		"must not be nil": {
-			connect(nil), member(nil).Run(ctx, accept), member().Run(ctx, nil), member().RunBatches(ctx, nil),
+			connect(nil), member(nil).Process(ctx, ProcessOptions{}, accept), client.Consume(ctx, "t", "g", nil), member().RunBatches(ctx, nil),
 			member().Process(ctx, ProcessOptions{}, nil), member().ProcessBatches(ctx, BatchOptions{}, nil),
 			member().RunTransactions(ctx, TransactionOptions{}, nil), writer.Transact(ctx, nil), client.Read(ctx, "t", ReadOptions{}, nil),
 		},
 		"must not be negative": {
-			member(ReleaseTimeout(-time.Second)).Run(ctx, accept), errorOf(member().Poll(ctx, BatchOptions{MaxWait: -1})),
+			member(ReleaseTimeout(-time.Second)).Process(ctx, ProcessOptions{}, accept), errorOf(member().Poll(ctx, BatchOptions{MaxWait: -1})),
 			client.NewTransactionalProducer("g", TransactionOptions{Timeout: -1}).Transact(ctx, sendOne),
 		},
 		"needs Pinned": {
@@ -59,12 +59,12 @@ func TestWrongUseFailsWithoutABroker(t *testing.T) {
 			writer.Transact(ctx, func(tx *Transaction) error { return tx.Send("t", Record{Partition: 1}) }),
 		},
 		"needs a name":       {client.SendAsync(ctx, "\xff", Record{}, nil), client.Consume(ctx, "t", "", accept), client.Read(ctx, "", ReadOptions{}, accept)},
-		"needs a function":   {connect(WithTokenFunc(nil)), member(OnLost(nil)).Run(ctx, accept)},
+		"needs a function":   {connect(WithTokenFunc(nil)), member(OnLost(nil)).Process(ctx, ProcessOptions{}, accept)},
 		"PEM":                {connect(WithCAPEM(nil)), connect(WithCertificatePEM(nil, nil))},
 		"remove one":         {connect(token, WithCredentials(Credentials{TokenFile: "f"}))},
 		"is appended to":     {errorOf(client.Append(ctx, "t", 0, Record{Partition: 1, Pinned: true}))},
 		"cannot be combined": {errorOf(member(Retrying(Retry{})).Poll(ctx, BatchOptions{}))},
-		"no meaning":         {member(Retrying(Retry{Attempts: 2})).Process(ctx, ProcessOptions{}, accept)},
+		"no meaning":         {member(Retrying(Retry{Attempts: 2})).Process(ctx, ProcessOptions{}, accept), client.Consume(ctx, "t", "g", accept, Retrying(Retry{Attempts: 2}))},
 		"has delivered":      {errorOf(member().CommitRecord(ctx, nil)), errorOf(member().CommitRecord(ctx, &Record{}))},
 	} {
 		for _, err := range errs {

@@ -70,14 +70,14 @@ func (c *Client) NewConsumer(topics []string, group string, options ...ConsumerO
 
 // Consume passes the records of a topic to the handler, one at a time, as a new member of a group. It
 // commits those that are done, and returns when the context ends or the handler fails. With [Retrying],
-// it skips a record after its last attempt by default. For a service, use [Consumer.Process].
+// it treats a failure as [Consumer.Process] does. For a service, use Process.
 func (c *Client) Consume(ctx context.Context, topic, group string, handle Handler, options ...ConsumerOption) error {
 	consumer := c.NewConsumer([]string{topic}, group, options...)
 	if consumer.settings.manual {
 		c.connection.doubts.warn("ManualCommit", "in Client.Consume commits nothing; to call Commit, use NewConsumer")
 	}
 	consumer.closed = true // it must not stay for a commit, because the caller cannot make one
-	return consumer.Run(ctx, handle)
+	return consumer.runOneByOne(ctx, handle)
 }
 
 // Read passes the records of a topic to the handler, without a group. It ends as [Client.Consume] does,
@@ -91,20 +91,18 @@ func (c *Client) Read(ctx context.Context, topic string, options ReadOptions, ha
 		Topic: topic, Start: options.Start.proto(), UntilEnd: options.UntilEnd, Partitions: slices.Clone(options.Partitions),
 	}}
 	reader := Consumer{client: c, subscription: newSubscription(c.connection, c.producer.newOutputs(), c.logger, terms, false)}
-	return reader.Run(ctx, handle)
+	return reader.runOneByOne(ctx, handle)
 }
 
-// Run passes records to the handler, one at a time, and commits those that are done. It leaves the
-// group and returns when the context ends or the handler fails. The next owner of a partition
-// begins with the record that failed. A consumer runs once.
-//
-// Deprecated: With [Retrying], Run skips records by default. Use [Consumer.Process], which skips none
-// unless you ask for that. With [ManualCommit], use [Consumer.Poll].
-func (c *Consumer) Run(ctx context.Context, handle Handler) error {
+// runOneByOne is the loop of Consume and Read. Without Retrying, it ends at the first failure.
+func (c *Consumer) runOneByOne(ctx context.Context, handle Handler) error {
 	if handle == nil {
 		return errNoHandler
 	}
-	f, err := c.runFailures()
+	if c.settings.retry == nil {
+		return c.runSerially(ctx, c.noRetries(), handle)
+	}
+	f, err := c.withRetries()
 	if err != nil {
 		return err
 	}
@@ -128,7 +126,7 @@ func (c *Consumer) runSerially(ctx context.Context, f *failures, handle Handler)
 			if err := current.read(i, record); err != nil {
 				return err
 			}
-			if f.hasPolicy() {
+			if f.hasPolicy {
 				record.copyBytes()
 			}
 			l.given.Add(1)
@@ -159,13 +157,14 @@ func (c *Consumer) afterError(ctx context.Context, f *failures, err error, l *lo
 		l.done.Add(1)
 	} else {
 		c.subscription.locked(func(in *inbox) {
-			in.postpone(l, postponement{offset, result.failures, time.Now().Add(result.delay), !f.patient})
+			in.postpone(l, postponement{offset, result.failures, time.Now().Add(result.delay)})
 		})
 	}
 	return result.err
 }
 
-// RunBatches is like [Consumer.Run], but passes many records of one partition at a time. They are
+// RunBatches passes many records of one partition at a time to the handler, and commits those that
+// are done. It leaves the group and returns when the context ends or the handler fails. The records are
 // done together, so it cannot be combined with [Retrying]. See also [Consumer.ProcessBatches].
 func (c *Consumer) RunBatches(ctx context.Context, handle func(context.Context, []Record) error) error {
 	if handle == nil {
@@ -229,7 +228,6 @@ func (c *Consumer) Assignment() (owned []TopicPartition) {
 }
 
 // Pause holds back the records of a partition. It reports false if this member does not have it.
-// In [Consumer.Run], it ends a back-off, and the record's attempts count from 1 again.
 func (c *Consumer) Pause(topic string, partition int32) bool {
 	return c.change("Pause", TopicPartition{topic, partition}, (*inbox).pause)
 }

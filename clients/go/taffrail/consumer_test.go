@@ -21,8 +21,11 @@ func TestAHandlerMayKeepItsRecordsAndCommitOneAfterTheLoop(t *testing.T) {
 	client, topic := withTopic(t)
 	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
 	var kept []*Record
-	must(0, consumer.Run(t.Context(), func(_ context.Context, r *Record) error {
-		if kept = append(kept, r); len(kept) == 3 {
+	must(0, consumer.RunBatches(t.Context(), func(_ context.Context, records []Record) error {
+		for i := range records {
+			kept = append(kept, &records[i])
+		}
+		if len(kept) == 3 {
 			return ErrStop
 		}
 		return nil
@@ -40,7 +43,7 @@ func TestAStoppedMemberMakesWayForTheNextOne(t *testing.T) {
 	client, topic := withTopic(t)
 	for range 2 {
 		consumer := client.NewConsumer([]string{topic}, topic, ManualCommit(), ReleaseTimeout(time.Hour))
-		must(0, consumer.Run(t.Context(), func(context.Context, *Record) error { return ErrStop }))
+		must(0, consumer.RunBatches(t.Context(), func(context.Context, []Record) error { return ErrStop }))
 	}
 	expectError(t, client.DeleteGroup(t.Context(), topic), nil)
 }
@@ -95,14 +98,14 @@ func TestCloseGivesUpOnAHandlerAtItsLimit(t *testing.T) {
 	client, topic := withTopic(t)
 	consumer, held, ended := client.NewConsumer([]string{topic}, topic), make(chan bool), make(chan error)
 	go func() {
-		ended <- consumer.Run(t.Context(), func(context.Context, *Record) error {
+		ended <- consumer.Process(t.Context(), ProcessOptions{}, func(context.Context, *Record) error {
 			held <- true
 			<-held
 			return nil
 		})
 	}()
 	<-held
-	expectMessage(t, consumer.Run(t.Context(), accept), "already has a loop")
+	expectMessage(t, consumer.Process(t.Context(), ProcessOptions{}, accept), "already has a loop")
 	err := consumer.Close(soon(t))
 	expectError(t, err, context.DeadlineExceeded)
 	expectMessage(t, err, "DEADLINE_EXCEEDED: Close waited until the end of its context for a handler of group "+topic)
@@ -242,7 +245,7 @@ func TestAFailedListIsRepeatedWithoutARevokedPartition(t *testing.T) {
 func TestASeekCommitsOnlyInsideTheLog(t *testing.T) {
 	client, topic := withTopic(t)
 	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
-	err := consumer.Run(t.Context(), func(ctx context.Context, _ *Record) error {
+	err := consumer.RunBatches(t.Context(), func(ctx context.Context, _ []Record) error {
 		consumer.Pause(topic, 0)
 		must(client.Send(ctx, topic, Record{}))
 		expectEqual(t, consumer.Seek(topic, 0, 4), true)
@@ -257,7 +260,7 @@ func TestASeekCommitsOnlyInsideTheLog(t *testing.T) {
 func TestACommitOfNothingSucceedsAfterAFailedLoop(t *testing.T) {
 	client, topic := withTopic(t)
 	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
-	expectError(t, consumer.Run(t.Context(), func(context.Context, *Record) error { return io.EOF }), io.EOF)
+	expectError(t, consumer.RunBatches(t.Context(), func(context.Context, []Record) error { return io.EOF }), io.EOF)
 	expectError(t, consumer.Commit(t.Context()), nil)
 	expectLeftAt(t, client, topic, 0)
 }
@@ -265,9 +268,9 @@ func TestACommitOfNothingSucceedsAfterAFailedLoop(t *testing.T) {
 func TestAConsumerRunsOnceItsDeadLetterTopicExists(t *testing.T) {
 	client, topic := withTopic(t)
 	consumer := client.NewConsumer([]string{topic}, topic, Retrying(Retry{DeadLetter: topic + ".dead"}))
-	expectEqual(t, Reason(consumer.Run(t.Context(), accept)), "UNKNOWN_TOPIC")
+	expectEqual(t, Reason(consumer.Process(t.Context(), ProcessOptions{}, accept)), "UNKNOWN_TOPIC")
 	must(0, client.CreateTopic(t.Context(), NewTopic{Name: topic + ".dead", Partitions: 1}))
-	expectError(t, consumer.Run(t.Context(), func(context.Context, *Record) error { return ErrStop }), nil)
+	expectError(t, consumer.Process(t.Context(), ProcessOptions{}, func(context.Context, *Record) error { return ErrStop }), nil)
 }
 
 func TestErrStopDoesNotHideAFailure(t *testing.T) {

@@ -26,7 +26,7 @@ func TestAConsumerCommitsAtTheEndOfItsContextOnlyIfTheHandlerEndedIt(t *testing.
 		return func(ctx context.Context, rs []Record) error { return h(ctx, &rs[len(rs)-1]) }
 	}
 	for group, run := range map[string]func(context.Context, *Consumer, Handler) error{
-		"serial": func(ctx context.Context, c *Consumer, h Handler) error { return c.Run(ctx, h) },
+		"serial": func(ctx context.Context, c *Consumer, h Handler) error { return c.Process(ctx, ProcessOptions{}, h) },
 		"chunks": func(ctx context.Context, c *Consumer, h Handler) error { return c.RunBatches(ctx, last(h)) },
 		"pool": func(ctx context.Context, c *Consumer, h Handler) error {
 			return c.Process(ctx, ProcessOptions{Concurrency: 2}, h)

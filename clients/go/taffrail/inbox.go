@@ -68,10 +68,9 @@ type holding struct {
 
 // postponement holds a whole partition back, because its next record or OnAssigned must be repeated.
 type postponement struct {
-	offset      int64
-	failures    int
-	due         time.Time
-	endsAtPause bool
+	offset   int64
+	failures int
+	due      time.Time
 }
 
 func (h *holding) at(p position) []*pb.GroupPosition {
@@ -338,9 +337,7 @@ func (in *inbox) rewind(l *loan) {
 }
 
 func (in *inbox) pause(h *holding) {
-	if h.paused = true; h.retry.endsAtPause {
-		h.retry, h.retrying = postponement{}, 0
-	}
+	h.paused = true
 	in.interrupt(h, false)
 }
 

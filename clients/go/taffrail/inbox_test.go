@@ -190,14 +190,3 @@ func TestAListJoinsSmallResponsesUpToItsLimits(t *testing.T) {
 		expectEqual(t, l.count, want)
 	}
 }
-
-func TestAPauseEndsTheAttemptsOfRun(t *testing.T) {
-	in, failed := assignedInbox(), postponement{failures: 1, due: t0.Add(time.Hour), endsAtPause: true}
-	in.deliver(0, 1)
-	l := in.take(t0, 1)
-	in.postpone(l, failed)
-	in.pause(l.holding)
-	expectEqual(t, l.holding.retry, postponement{})
-	in.postpone(l, failed)
-	expectEqual(t, l.holding.retry, postponement{})
-}

@@ -139,9 +139,11 @@ func TestAFailingFlushCommitsNoEarlierInput(t *testing.T) {
 func TestAFlushCoversAllInputsBeforeACommitByHand(t *testing.T) {
 	ctx, client, topic, out := withOutput(t)
 	consumer := client.NewConsumer([]string{topic}, topic, ManualCommit())
-	must(0, consumer.Run(ctx, func(ctx context.Context, r *Record) error {
-		must(0, client.SendAsync(ctx, out, Record{}, nil))
-		return stopAtLast(r)
+	must(0, consumer.RunBatches(ctx, func(ctx context.Context, records []Record) error {
+		for range records {
+			must(0, client.SendAsync(ctx, out, Record{}, nil))
+		}
+		return stopAtLast(&records[len(records)-1])
 	}))
 	expectEqual(t, client.Flush(ctx) != nil, true)
 	must(0, consumer.Commit(ctx))
@@ -157,8 +159,8 @@ func onAnotherGoroutine(ctx context.Context, call func(context.Context) error) e
 type handler = func(context.Context) error
 
 var loops = map[string]func(context.Context, *Consumer, handler) error{
-	"Run": func(ctx context.Context, c *Consumer, h handler) error {
-		return c.Run(ctx, func(ctx context.Context, _ *Record) error { return h(ctx) })
+	"Serial": func(ctx context.Context, c *Consumer, h handler) error {
+		return c.Process(ctx, ProcessOptions{}, func(ctx context.Context, _ *Record) error { return h(ctx) })
 	},
 	"Process": func(ctx context.Context, c *Consumer, h handler) error {
 		return c.Process(ctx, ProcessOptions{Concurrency: 2}, func(ctx context.Context, _ *Record) error { return h(ctx) })

@@ -33,8 +33,7 @@ type Retry struct {
 	Backoff  time.Duration // before the second attempt, and doubled for each further one up to 30 s; 0 means 1 s
 	// DeadLetter is the topic that stores the record after its last attempt.
 	DeadLetter string
-	// OnFailure is [DeadLetter] by default if that topic is named. Otherwise, [Consumer.Process] and
-	// [Consumer.ProcessBatches] keep trying, but [Consumer.Run] skips the record.
+	// OnFailure is [DeadLetter] by default if that topic is named, and otherwise [KeepTrying].
 	OnFailure FailureAction
 }
 
@@ -56,7 +55,8 @@ type rejection struct{ error }
 func (r rejection) Unwrap() error { return r.error }
 
 // resolve fills in the defaults, and refuses contradictions.
-func (r Retry) resolve(fallback FailureAction, topics []string) (Retry, error) {
+func (r Retry) resolve(topics []string) (Retry, error) {
+	fallback := KeepTrying
 	if r.DeadLetter != "" {
 		fallback = DeadLetter
 	}

@@ -112,7 +112,6 @@ func brokersIn(ctx context.Context, channel *grpc.ClientConn, rack, topic string
 }
 
 // firstInCluster returns a channel to the first address that answers with the cluster's id, or nil.
-// Older brokers ignore the id that a call expects.
 func (c *connection) firstInCluster(ctx context.Context, addresses []string) *grpc.ClientConn {
 	for _, address := range addresses {
 		channel, err := c.open(ctx, address)

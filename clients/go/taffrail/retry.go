@@ -20,9 +20,9 @@ const maxErrorBytes = 1000
 
 // failures carries out a consumer's policy for handlers that fail. Thread-safe.
 type failures struct {
-	consumer *Consumer
-	policy   Retry
-	patient  bool // a dead letter waits through an outage of any length
+	consumer  *Consumer
+	policy    Retry
+	hasPolicy bool // false for a loop that ends at the first failure
 }
 
 // outcome is the state of a record after an attempt.
@@ -39,29 +39,21 @@ func (c *Consumer) noRetries() *failures {
 
 func (c *Consumer) refuseRetrying(call string) error {
 	if c.settings.retry != nil {
-		return fmt.Errorf("taffrail: Retrying cannot be combined with %s, only with Process, ProcessBatches and Run", call)
+		return fmt.Errorf("taffrail: Retrying cannot be combined with %s, only with Process, ProcessBatches and Consume", call)
 	}
 	return nil
 }
 
-func (c *Consumer) runFailures() (*failures, error) {
-	given := c.settings.retry
-	if given == nil {
-		return c.noRetries(), nil
-	}
-	policy, err := given.resolve(Skip, c.settings.membership.GetTopics())
-	if err == nil && policy.OnFailure == Skip && given.OnFailure != Skip {
-		c.subscription.logger.Warn("taffrail: a record whose handler keeps failing will be skipped; set Retry.OnFailure to KeepTrying, Stop, DeadLetter or Skip")
-	}
-	return &failures{consumer: c, policy: policy}, err
+func (c *Consumer) withRetries() (*failures, error) {
+	policy, err := cmp.Or(c.settings.retry, &Retry{}).resolve(c.settings.membership.GetTopics())
+	return &failures{consumer: c, policy: policy, hasPolicy: true}, err
 }
 
 func (c *Consumer) processFailures() (*failures, error) {
 	if c.settings.manual {
 		return nil, errors.New("taffrail: Process and ProcessBatches commit by themselves; with ManualCommit, use Poll")
 	}
-	policy, err := cmp.Or(c.settings.retry, &Retry{}).resolve(KeepTrying, c.settings.membership.GetTopics())
-	return &failures{consumer: c, policy: policy, patient: true}, err
+	return c.withRetries()
 }
 
 // recovering returns a handler that logs a panic, and returns it as an error.
@@ -96,9 +88,6 @@ func underPolicy[T any](f *failures, handle func(context.Context, T) error) func
 	}
 }
 
-// hasPolicy reports false for a loop that ends at the first failure.
-func (f *failures) hasPolicy() bool { return f.patient || f.consumer.settings.retry != nil }
-
 // prepare fails before the first record if the dead-letter topic is missing. It waits through an outage.
 func (f *failures) prepare(ctx context.Context) error {
 	c := f.consumer
@@ -124,7 +113,7 @@ func (f *failures) judge(ctx context.Context, err error, failed int, place []any
 		return verdict{action: Stop}
 	}
 	c.counters.failedAttempts.Add(1)
-	if c.subscription.health.note(err); f.hasPolicy() { // otherwise the caller gets it at once
+	if c.subscription.health.note(err); f.hasPolicy { // otherwise the caller gets it at once
 		c.failureLog.add("", 1, func(count int) {
 			c.subscription.logger.Warn("taffrail: a handler failed", append(place, "attempt", v.failures, "count", count, "error", err)...)
 		})
@@ -189,7 +178,7 @@ func (f *failures) store(ctx context.Context, l *loan, letter Record) (bool, err
 			return err == nil, nil
 		}
 		failure, ok := errors.AsType[*Error](err)
-		if !ok || !f.patient || !(failure.isPassing() || failure.needsNewEpoch()) {
+		if !ok || !(failure.isPassing() || failure.needsNewEpoch()) {
 			return false, err
 		}
 		sleep(ctx, failure.backoff(failed))

@@ -72,7 +72,7 @@ func TestAFailureAfterCancellationIsNoDeadLetter(t *testing.T) {
 			cancel()
 		}
 		return ctx.Err()
-	}, Retrying(Retry{Attempts: 1}))
+	}, Retrying(Retry{OnFailure: Skip, Attempts: 1}))
 	expectError(t, err, context.Canceled)
 	expectLeftAt(t, client, topic, 1)
 }

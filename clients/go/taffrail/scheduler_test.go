@@ -91,7 +91,7 @@ func TestAnUnfinishedRecordLimitsHowFarOthersGo(t *testing.T) {
 }
 
 func TestTheBackoffDoublesAndLaterSpendsNoAttempt(t *testing.T) {
-	skipping, patient := must(Retry{}.resolve(Skip, nil)), must(Retry{}.resolve(KeepTrying, nil))
+	skipping, patient := must(Retry{OnFailure: Skip}.resolve(nil)), must(Retry{}.resolve(nil))
 	expectEqual(t, skipping.judge(io.EOF, 1), verdict{KeepTrying, 2 * time.Second, 2})
 	expectEqual(t, skipping.judge(io.EOF, 2).action, Skip)
 	expectEqual(t, skipping.judge(fmt.Errorf("busy: %w", RetryLater(time.Minute)), 2), verdict{KeepTrying, time.Minute, 2})

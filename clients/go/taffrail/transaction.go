@@ -321,7 +321,7 @@ func (s *subscription) awaitPlainSends(ctx context.Context) (err error) {
 		return nil
 	}
 	loss := s.outputs.wait(ctx)
-	if loss == nil && ctx.Err() != nil { // the last commit gets as much time as in Run
+	if loss == nil && ctx.Err() != nil { // the last commit gets as much time as in Process
 		last, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTimeout)
 		defer cancel()
 		if loss = s.outputs.wait(last); loss == nil && last.Err() != nil {
@@ -353,7 +353,7 @@ func (c *Consumer) transact(ctx context.Context, w *transactionWriter, tx *Trans
 	c.subscription.locked(func(in *inbox) {
 		request.Positions, memberID = l.span(), in.terms.GetMembership().GetMemberId()
 	})
-	// As in Run, finished records are committed even if the context has ended.
+	// As in Process, finished records are committed even if the context has ended.
 	if err := w.commit(tx.trace.outgoing(context.WithoutCancel(ctx)), memberID, request); mayGoOn(err) {
 		c.client.logger.Warn("taffrail: a commit failed, so the consumer continues at the group's position", "error", err)
 		return ErrAbort
