@@ -32,8 +32,6 @@ const OPTIONS: grpc.ChannelOptions = {
 
 /** Connection to one broker, for one call or stream at a time. Its errors are TaffrailErrors. */
 export class Channel {
-  /** Headers of the last response. */
-  headers = new grpc.Metadata();
   readonly #client: grpc.Client;
   #call?: grpc.ClientUnaryCall;
   readonly #sockets: Socket[] = [];
@@ -177,7 +175,6 @@ export class Channel {
   #watch(call: grpc.ClientUnaryCall): void {
     this.#call = call;
     call.on("metadata", (headers: grpc.Metadata) => {
-      this.headers = headers;
       const [id] = headers.get(CLUSTER_ID);
       if (id && this.metadata.get(CLUSTER_ID).length === 0) this.metadata.set(CLUSTER_ID, id);
     });
@@ -187,12 +184,6 @@ export class Channel {
   #failure(error: grpc.ServiceError): TaffrailError {
     if (this.#cancelled) return this.#cancelled;
     return error.metadata ? fromCall(error, this.address) : new TaffrailError(error.message, "INTERNAL");
-  }
-
-  /** True if the last response named the client's cluster. Older brokers ignore the id that a call expects. */
-  get isInCluster(): boolean {
-    const [id] = this.headers.get(CLUSTER_ID);
-    return id !== undefined && id === this.metadata.get(CLUSTER_ID)[0];
   }
 
   /** False if the last call found no connection. Its peer is then the target, not an address. */

@@ -45,6 +45,10 @@ export const name = kind(
   "a name",
   (value) => (typeof value === "string" && value !== "") || Number.isFinite(value),
 );
+export const file = kind("the name of a file", (value) => typeof value === "string" && value !== "");
+export const setting = kind("a string, a number, true or false", (value) =>
+  ["string", "number", "bigint", "boolean"].includes(typeof value),
+);
 export const data = kind(
   "a string or bytes",
   (value) => typeof value === "string" || types.isUint8Array(value),
@@ -106,17 +110,20 @@ export function valuesOf(check: Check): Check {
 export function options<T extends object>(
   given: T | undefined,
   known: Record<keyof NoInfer<T>, Check>,
-  onUnknown = (key: string): void => {
-    throw new TypeError(`there is no option ${key}, only ${Object.keys(known).join(", ")}`);
-  },
 ): void {
   if (given === undefined) return;
   object("the options", given);
   for (const key in given) {
     if (given[key] === undefined) continue;
     if (Object.hasOwn(known, key)) known[key](key, given[key]);
-    else onUnknown(key);
+    else throw new TypeError(`there is no option ${key}, only ${Object.keys(known).join(", ")}`);
   }
+}
+
+/** Checks the options of a call that takes only a signal, and returns that. */
+export function onlySignal(given: { signal?: AbortSignal } | undefined): AbortSignal | undefined {
+  options(given, { signal });
+  return given?.signal;
 }
 
 /** Throws if a function of the application has returned a generator, whose code has not run. */

@@ -38,7 +38,6 @@ import {
 } from "./generated/taffrail/v1/queue_service_pb.js";
 import { type Job, type JobOptions, type ListTasksOptions, nameOf, statesOf } from "./jobs.js";
 import { withJson } from "./json.js";
-import * as lenient from "./lenient.js";
 import { type Log, summary } from "./log.js";
 import { Member, type Registry } from "./member.js";
 import type * as options from "./options.js";
@@ -51,10 +50,10 @@ import { SendSpan } from "./tracing.js";
 import { TransactionalProducer } from "./transaction.js";
 import { unlessAborted } from "./waiting.js";
 import { type Task, Worker } from "./worker.js";
-import { Writer, writerOptions } from "./writer.js";
+import { Writer, WRITER_OPTIONS } from "./writer.js";
 
 const [admin, groups] = [AdminService.method, GroupService.method];
-const SEND_OPTIONS = { partition: check.index, signal: lenient.signal };
+const SEND_OPTIONS = { partition: check.index, signal: check.signal };
 
 function startPosition(start: options.Start = "earliest"): StartPosition {
   const at = (to: MessageInitShape<typeof StartPositionSchema>["at"]): StartPosition =>
@@ -110,7 +109,7 @@ export class Client implements AsyncDisposable {
   #send(topic: string, record: NewRecord, given?: options.SendOptions): Promise<Stored> {
     try {
       check.name("the topic", topic);
-      lenient.options(this.#log, "send", given, SEND_OPTIONS);
+      check.options(given, SEND_OPTIONS);
       const prepared = prepare(record, this.#log);
       const span = SendSpan.start(topic);
       if (!span) return this.#producer.send(topic, prepared, given?.partition, given?.signal);
@@ -130,7 +129,7 @@ export class Client implements AsyncDisposable {
     try {
       check.name("the topic", topic);
       check.list("the records", records);
-      lenient.options(this.#log, "append", given, { ...SEND_OPTIONS, expectedOffset: check.offset });
+      check.options(given, { ...SEND_OPTIONS, expectedOffset: check.offset });
       if (records.length === 0) throw new RangeError("append needs at least one record");
       const { partition = 0, expectedOffset, signal } = given;
       const offset = expectedOffset === undefined ? undefined : BigInt(expectedOffset);
@@ -146,13 +145,13 @@ export class Client implements AsyncDisposable {
 
   /** Resolves when no record waits for room in the buffer. Await it in a loop that does not await `send`. */
   async ready(given?: options.Abortable): Promise<void> {
-    const signal = lenient.onlySignal(this.#log, "ready", given);
+    const signal = check.onlySignal(given);
     await unlessAborted(this.#producer.ready(), signal);
   }
 
   /** Waits for all records that are being sent. Rejects if one of them fails. After a signal, they stay buffered. */
   async flush(given?: options.Abortable): Promise<void> {
-    const signal = lenient.onlySignal(this.#log, "flush", given);
+    const signal = check.onlySignal(given);
     await unlessAborted(this.#producer.flush(), signal);
   }
 
@@ -173,7 +172,7 @@ export class Client implements AsyncDisposable {
    */
   transactionalProducer(group: string, given: options.TransactionOptions = {}): TransactionalProducer {
     check.name("the group", group);
-    lenient.options(this.#log, "transactionalProducer", given, writerOptions(this.#log));
+    check.options(given, WRITER_OPTIONS);
     this.#requireOpen();
     return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
   }
@@ -181,16 +180,16 @@ export class Client implements AsyncDisposable {
   /** Returns a member of a group, which shares the partitions with the other members. */
   consume(topics: string | string[], given: options.ConsumeOptions): Consumer {
     check.listOf(check.name)("the topics", [topics].flat());
-    lenient.options(this.#log, "consume", given, {
+    check.options(given, {
       group: check.name,
       start: check.start,
-      autoCommit: lenient.flag,
-      memberId: lenient.text,
-      rejoinTimeoutMs: lenient.index,
-      releaseTimeoutMs: lenient.index,
-      rejoinTimeout: durations.lenientText(this.#log, check.timeout),
-      releaseTimeout: durations.lenientText(this.#log, check.timeout),
-      signal: lenient.signal,
+      autoCommit: check.flag,
+      memberId: check.name,
+      rejoinTimeoutMs: check.index,
+      releaseTimeoutMs: check.index,
+      rejoinTimeout: durations.text(check.timeout),
+      releaseTimeout: durations.text(check.timeout),
+      signal: check.signal,
       onAssigned: check.callback,
       onRevoked: check.callback,
       onLost: check.callback,
@@ -202,14 +201,13 @@ export class Client implements AsyncDisposable {
     doubts.ofStart(this.#log, "start", given.start);
     doubts.ofTimeout(this.#log, "rejoinTimeoutMs", given.rejoinTimeoutMs);
     doubts.ofTimeout(this.#log, "releaseTimeoutMs", given.releaseTimeoutMs);
-    if ((given.autoCommit as unknown) === "") this.#log.once("autoCommit is empty, which counts as false");
     const membership = {
       groupId: String(given.group),
       topics: [topics].flat().map(String),
       start: startPosition(given.start),
       memberId: String(given.memberId ?? ""),
-      rejoinTimeoutMs: Number(durations.msOf(given, "rejoinTimeout") ?? 0),
-      releaseTimeoutMs: Number(durations.msOf(given, "releaseTimeout") ?? 0),
+      rejoinTimeoutMs: durations.msOf(given, "rejoinTimeout") ?? 0,
+      releaseTimeoutMs: durations.msOf(given, "releaseTimeout") ?? 0,
       clientId: this.#clientId,
     };
     return new Consumer(
@@ -236,7 +234,7 @@ export class Client implements AsyncDisposable {
     if (handler.length > 1)
       throw new TypeError("the handler gets only a task, and no callback: return a promise");
     check.tasks("the concurrency", concurrency);
-    check.options(given, { signal: check.signal });
+    const signal = check.onlySignal(given);
     if (this.#registry.isClosing) throw closed();
     const worker = new Worker(
       this.#connection,
@@ -245,7 +243,7 @@ export class Client implements AsyncDisposable {
       handler,
       concurrency,
     );
-    const ended = worker.run(given?.signal).finally(() => this.#workers.delete(worker));
+    const ended = worker.run(signal).finally(() => this.#workers.delete(worker));
     this.#workers.set(
       worker,
       ended.catch(() => undefined),
@@ -256,11 +254,11 @@ export class Client implements AsyncDisposable {
   /** Returns a reader without a group. From "latest", it gets all that this client sends after the call. */
   read(topic: string, given: options.ReadOptions = {}): Reader {
     check.name("the topic", topic);
-    lenient.options(this.#log, "read", given, {
+    check.options(given, {
       start: check.start,
-      untilEnd: lenient.flag,
-      partitions: lenient.orEmpty(check.listOf(lenient.orDigits(check.index))),
-      signal: lenient.signal,
+      untilEnd: check.flag,
+      partitions: check.listOf(check.index),
+      signal: check.signal,
     });
     const { start, untilEnd, partitions } = given;
     doubts.ofStart(this.#log, "start", start);
@@ -271,8 +269,8 @@ export class Client implements AsyncDisposable {
       reader: {
         topic: String(topic),
         start: startPosition(start),
-        untilEnd: Boolean(untilEnd),
-        partitions: Array.from(partitions ?? [], Number),
+        untilEnd,
+        partitions: [...(partitions ?? [])],
       },
     };
     const reader = new Reader(this.#subscribe(terms, false, given));
@@ -312,21 +310,19 @@ export class Client implements AsyncDisposable {
     const fields = method.input.members.map((each) => each.localName);
     for (const name of Object.keys(request ?? {})) {
       if (!name.startsWith("$") && !fields.includes(name))
-        lenient.ignore(this.#log, method.input.name, request, name, fields);
+        throw new TypeError(`${method.input.name} has no field ${name}, only ${fields.join(", ")}`);
     }
-    return withJson(
-      await this.#connection.call(method, request, lenient.onlySignal(this.#log, method.localName, given)),
-    );
+    return withJson(await this.#connection.call(method, request, check.onlySignal(given)));
   }
 
   async createTopic(topic: string, given: options.TopicOptions = {}): Promise<void> {
     check.name("the topic", topic);
-    lenient.options(this.#log, "createTopic", given, {
-      partitions: lenient.index,
-      replicas: lenient.index,
-      config: lenient.orEmpty(check.valuesOf(lenient.setting)),
-      existOk: lenient.flag,
-      signal: lenient.signal,
+    check.options(given, {
+      partitions: check.index,
+      replicas: check.index,
+      config: check.valuesOf(check.setting),
+      existOk: check.flag,
+      signal: check.signal,
     });
     doubts.ofZero(this.#log, "partitions", given.partitions);
     doubts.ofZero(this.#log, "replicas", given.replicas);
@@ -352,18 +348,13 @@ export class Client implements AsyncDisposable {
   /** Raises the number of partitions. Keys map to other partitions afterwards. */
   async addPartitions(topic: string, total: number, given?: options.Abortable): Promise<void> {
     check.name("the topic", topic);
-    lenient.orDigits(check.count)("the number of partitions", total);
+    check.count("the number of partitions", total);
     await this.call(admin.createPartitions, { topic, partitionCount: total }, given);
   }
 
   async deleteTopic(topic: string, given?: options.Abortable): Promise<void> {
     check.name("the topic", topic);
-    await this.#connection.change(
-      admin.deleteTopic,
-      { topic },
-      "UNKNOWN_TOPIC",
-      lenient.onlySignal(this.#log, "deleteTopic", given),
-    );
+    await this.#connection.change(admin.deleteTopic, { topic }, "UNKNOWN_TOPIC", check.onlySignal(given));
   }
 
   async listTopics(given?: options.Abortable): Promise<TopicSummary[]> {
@@ -405,9 +396,8 @@ export class Client implements AsyncDisposable {
     given: options.Abortable & { topic?: string } = {},
   ): Promise<void> {
     check.name("the group", groupId);
-    if (to === undefined) this.#log.once('resetGroup has no position, so it takes "earliest"');
-    else check.start("the new position", to);
-    lenient.options(this.#log, "resetGroup", given, { topic: lenient.text, signal: lenient.signal });
+    check.start("the new position", to);
+    check.options(given, { topic: check.name, signal: check.signal });
     doubts.ofStart(this.#log, "the new position", to);
     const target = { case: "to", value: startPosition(to) } as const;
     const { results } = await this.call(
@@ -421,7 +411,7 @@ export class Client implements AsyncDisposable {
 
   async deleteGroup(groupId: string, given?: options.Abortable): Promise<void> {
     check.name("the group", groupId);
-    const signal = lenient.onlySignal(this.#log, "deleteGroup", given);
+    const signal = check.onlySignal(given);
     await unlessAborted(Member.endLingering(this.#registry, groupId), signal);
     await this.#connection.change(groups.deleteGroup, { groupId }, "UNKNOWN_GROUP", signal);
   }
@@ -505,8 +495,7 @@ export class Client implements AsyncDisposable {
   /** Returns the jobs of a work queue that have a key, in any state. A broker reads the whole topic for that. */
   async findTasks(queue: string, key: Data, given: options.Abortable = {}): Promise<TaskDescription[]> {
     check.name("the queue", queue);
-    check.options(given, { signal: check.signal });
-    return this.#listTasks({ queue, key: toBytes(key, "key") }, Infinity, given.signal);
+    return this.#listTasks({ queue, key: toBytes(key, "key") }, Infinity, check.onlySignal(given));
   }
 
   async #listTasks(selection: object, limit: number, signal?: AbortSignal): Promise<TaskDescription[]> {
@@ -570,7 +559,7 @@ export class Client implements AsyncDisposable {
    * the remaining records fail. Also rejects if a record has failed whose `send` was aborted before.
    */
   async close(given?: options.Abortable): Promise<void> {
-    const signal = lenient.onlySignal(this.#log, "close", given);
+    const signal = check.onlySignal(given);
     const { members } = this.#registry;
     this.#registry.isClosing = true;
     const workers = [...this.#workers];

@@ -6,7 +6,6 @@ import type { Codec } from "./compression.js";
 import { isUsualTime } from "./doubts.js";
 import { checkDueTime, dueTime, withDueTime } from "./due.js";
 import { Compression, type RecordBatch } from "./generated/taffrail/v1/records_pb.js";
-import { ignore } from "./lenient.js";
 import type { Log } from "./log.js";
 import { hasChangedPartition, noteOrigin } from "./origins.js";
 import type { ConsumedRecord, Data, NewRecord } from "./records.js";
@@ -53,14 +52,9 @@ function checkFields(record: NewRecord, log: Log): void {
     if (field === "deliverAt" || field === "deliverAfter") continue;
     if ("offset" in record && CONSUMED_FIELDS.includes(field)) continue; // a consumed record is forwarded
     if (record[field as keyof NewRecord] === undefined) continue;
-    ignore(log, "a record", record, field, [
-      "key",
-      "value",
-      "headers",
-      "timestampMs",
-      "deliverAt",
-      "deliverAfter",
-    ]);
+    throw new TypeError(
+      `a record has no field ${field}, only key, value, headers, timestampMs, deliverAt and deliverAfter`,
+    );
   }
 }
 

@@ -6,7 +6,6 @@ import { Connection } from "./connection.js";
 import * as doubts from "./doubts.js";
 import * as durations from "./durations.js";
 import { TaffrailError } from "./errors.js";
-import * as lenient from "./lenient.js";
 import { Log } from "./log.js";
 import type { ConnectOptions, Settings } from "./options.js";
 import { Producer } from "./producer.js";
@@ -23,10 +22,10 @@ const DEFAULTS: Settings = {
   warn: (message) => console.warn(`taffrail: ${message}`),
 };
 const CREDENTIALS = {
-  tlsCa: lenient.file,
-  tlsCert: lenient.file,
-  tlsKey: lenient.file,
-  tokenFile: lenient.file,
+  tlsCa: check.file,
+  tlsCert: check.file,
+  tlsKey: check.file,
+  tokenFile: check.file,
   tlsCaPem: check.data,
   tlsCertPem: check.data,
   tlsKeyPem: check.data,
@@ -46,11 +45,11 @@ const OPTIONS = {
   requestTimeout: durations.text(check.positive),
   connectTimeout: durations.text(check.positive),
   warn: check.callback,
-  profile: lenient.text,
+  profile: check.name,
   clientId: check.name,
   rack: check.text,
   waitForBroker: check.flag,
-  signal: lenient.signal,
+  signal: check.signal,
 };
 
 /**
@@ -61,8 +60,7 @@ export async function connect(
   bootstrap?: string | readonly string[],
   given: ConnectOptions = {},
 ): Promise<Client> {
-  const addresses =
-    bootstrap === undefined || (bootstrap === null && given.profile) ? undefined : [bootstrap].flat();
+  const addresses = bootstrap === undefined ? undefined : [bootstrap].flat();
   check.listOf(check.text)("the addresses", addresses ?? []);
   check.options(given, OPTIONS);
   const { profile, clientId = "taffrail-node", waitForBroker = true, signal } = given;

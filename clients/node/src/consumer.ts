@@ -8,7 +8,6 @@ import { Failures } from "./failures.js";
 import { type Chunk, type Holding, keyOf } from "./holding.js";
 import type { Inbox } from "./inbox.js";
 import { LagWatch } from "./lag.js";
-import * as lenient from "./lenient.js";
 import { namesOf } from "./listener.js";
 import { nextList, recordsOf } from "./lists.js";
 import type { Member } from "./member.js";
@@ -28,7 +27,7 @@ import type { ConsumedRecord } from "./records.js";
 import type { ConsumerStats } from "./stats.js";
 import { type TransactionHandler, Transformer } from "./transformer.js";
 import { unlessAborted } from "./waiting.js";
-import { Writer, writerOptions } from "./writer.js";
+import { Writer, WRITER_OPTIONS } from "./writer.js";
 
 const LIST_RECORDS = 500;
 const LIST_MS = 1_000;
@@ -44,7 +43,7 @@ export class Consumer extends Reader {
   readonly #connection: Connection;
   readonly #writers: Set<Writer>;
   readonly #lag: LagWatch;
-  #form?: "transactions" | "concurrent" | "batches" | "poll";
+  #form?: "transactions" | "concurrent" | "batches";
   #handler?: unknown;
   /** List of the last poll. Undefined once a poll has met `stop`. */
   #polled: Chunk[] | undefined = [];
@@ -68,9 +67,9 @@ export class Consumer extends Reader {
     check.options(options, { ...RETRY_OPTIONS, concurrency: check.count });
     this.#requireAutoCommit("process");
     const { concurrency = 1 } = options;
-    await this.#handle(handler, options, "retry", (failures) => {
+    await this.#handle(handler, options, (failures) => {
       if (concurrency > 1) this.#form = "concurrent";
-      return new Processor(this.#member, handler, failures, concurrency, "process").run();
+      return new Processor(this.#member, handler, failures, concurrency).run();
     });
   }
 
@@ -88,41 +87,19 @@ export class Consumer extends Reader {
     this.#requireAutoCommit("processBatches");
     const { maxRecords = LIST_RECORDS } = options;
     const maxWaitMs = durations.msOf(options, "maxWait") ?? LIST_MS;
-    await this.#handle(handler, options, "retry", (failures) => {
+    await this.#handle(handler, options, (failures) => {
       this.#form = "batches";
       return new Batcher(this.#member, handler, failures).run(maxRecords, maxWaitMs);
-    });
-  }
-
-  /**
-   * Like `process` with one handler at a time, but by default it skips a record after its last attempt.
-   * After a `pause`, the attempts count from 1 again.
-   * @deprecated Use `process`, which skips no record unless you ask for that.
-   */
-  async run(handler: Handler, options: RetryOptions = {}): Promise<void> {
-    const { log } = this.#connection;
-    lenient.options(log, "run", options, {
-      ...RETRY_OPTIONS,
-      backoff: durations.lenientText(log, check.duration),
-    });
-    await this.#handle(handler, options, "skip", (failures) => {
-      if (!options.onFailure && !options.deadLetter && options.attempts !== Infinity) {
-        this.#member.subscription.warn(
-          'records that keep failing will be skipped; set onFailure to "retry", "stop", "deadLetter" or "skip"',
-        );
-      }
-      return new Processor(this.#member, handler, failures, 1, "run").run();
     });
   }
 
   #handle(
     handler: unknown,
     options: RetryOptions,
-    byDefault: "retry" | "skip",
     loop: (failures: Failures) => Promise<void>,
   ): Promise<void> {
     check.callback("the handler", handler);
-    const policy = policyOf(options, byDefault, this.#inbox.terms.membership?.topics ?? []);
+    const policy = policyOf(options, this.#inbox.terms.membership?.topics ?? []);
     const failures = new Failures(policy, this.#member.subscription, this.#producer);
     return this.#member.during(async () => {
       this.#handler = handler;
@@ -151,7 +128,6 @@ export class Consumer extends Reader {
     const timeoutMs = durations.msOf(options, "timeout") ?? LIST_MS;
     if (!this.#polled) throw closed("consumer");
     this.#member.enterPoll();
-    this.#form = "poll";
     this.#member.finishInput();
     this.#member.input?.pause();
     for (const chunk of this.#polled.splice(0)) {
@@ -179,10 +155,7 @@ export class Consumer extends Reader {
    */
   async runTransactions(handler: TransactionHandler, options: TransformOptions = {}): Promise<void> {
     check.callback("the handler", handler);
-    lenient.options(this.#connection.log, "runTransactions", options, {
-      ...writerOptions(this.#connection.log),
-      maxRecords: check.count,
-    });
+    check.options(options, { ...WRITER_OPTIONS, maxRecords: check.count });
     const writer = new Writer(
       this.#connection,
       this.#inbox.terms.membership?.groupId ?? "",
@@ -211,11 +184,12 @@ export class Consumer extends Reader {
   commit(options?: Abortable): Promise<void>;
   async commit(...given: [(ConsumedRecord | Abortable)?, Abortable?]): Promise<boolean | void> {
     const [first = {}, second] = given;
-    if (given.length === 1 && given[0] === undefined) this.#noteMissingRecord();
+    if (given.length === 1 && given[0] === undefined)
+      throw new check.WrongUse("commit got undefined: pass a record, or no argument for all records so far");
     check.object("the argument of commit", first);
     const [record, options] = "offset" in first ? [first, second] : [undefined, first];
     if (!record && second) throw new TypeError("expected a record before the options of commit");
-    const signal = lenient.onlySignal(this.#connection.log, "commit", options);
+    const signal = check.onlySignal(options);
     this.#refuseInTransactions("commit");
     if (this.#member.hasLeft && !this.#inbox.isAllCommitted) throw closed("consumer");
     if (!record) this.#member.noteCommitOfAll();
@@ -234,13 +208,6 @@ export class Consumer extends Reader {
     const isStored = wanted !== undefined && (await unlessAborted(subscription.stored(wanted), signal));
     await this.#member.committed();
     if (record) return isStored;
-  }
-
-  /** Only warns in other loops than `poll`, where released programs pass on their absent options. */
-  #noteMissingRecord(): void {
-    const message = "commit(undefined) covers all records so far: pass a record, or no argument";
-    if (this.#form === "poll") throw new check.WrongUse(message);
-    this.#connection.log.once(message);
   }
 
   /** Returns the partitions that this member reads. After the session timeout without a broker, it has none. */
@@ -277,7 +244,7 @@ export class Consumer extends Reader {
 
   #change(method: string, topic: string, partition: number, how: (holding: Holding) => void): boolean {
     check.name("the topic", topic);
-    lenient.orDigits(check.index)("the partition", partition);
+    check.index("the partition", partition);
     const { subscription, hasLeft } = this.#member;
     if (!subscription.hasStarted)
       subscription.warn(`${method} has no effect before the loop; use the option onAssigned`);

@@ -18,14 +18,14 @@ export function isUsualTime(ms: number): boolean {
   return ms >= 1e11 && ms < 1e14;
 }
 
-export function ofZero(log: Log, name: string, value: unknown): void {
-  if (value === 0 || value === "0")
+export function ofZero(log: Log, name: string, value: number | undefined): void {
+  if (value === 0)
     log.once(`${name} is 0, which stands for the default: leave it out, or pass a value above 0`);
 }
 
 export function ofTimeout(log: Log, name: string, ms: number | undefined): void {
   ofZero(log, name, ms);
-  if (Number(ms) > 0 && Number(ms) < SHORTEST_TIMEOUT_MS)
+  if (ms && ms < SHORTEST_TIMEOUT_MS)
     log.once(`${name} is ${ms}, which counts as milliseconds, not as seconds`);
 }
 
@@ -65,8 +65,8 @@ export function ofVariables(log: Log, environment: NodeJS.ProcessEnv, { files, r
 /** Compares the options with a topic that exists. Only brokers can read values with a unit. */
 export function ofExistingTopic(log: Log, wanted: TopicOptions, found: TopicDescription): void {
   const rows: [name: string, asked: string | number, has?: string | number][] = [
-    ["partitions", Number(wanted.partitions), found.partitions.length],
-    ["replicas", Number(wanted.replicas), found.replicationFactor],
+    ["partitions", wanted.partitions ?? 0, found.partitions.length],
+    ["replicas", wanted.replicas ?? 0, found.replicationFactor],
   ];
   for (const [key, value] of Object.entries<string | number>(wanted.config ?? {})) {
     if (!/^[\d.]+ ?[A-Za-z]+$/.test(String(value)))

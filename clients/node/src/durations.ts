@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Durations as text, with the units of the command line. An option such as `backoff` is the text form of `backoffMs`.
 import * as check from "./checks.js";
-import type { Log } from "./log.js";
 
 const UNIT_MS = { ms: 1, s: 1e3, m: 60e3, min: 60e3, h: 3600e3, d: 86400e3, w: 7 * 86400e3 };
 const FORM = /^(\d+)(?:\.(\d+))? ?(ms|s|m|min|h|d|w)$/;
@@ -24,14 +23,6 @@ export function text(checkMs: check.Check): check.Check {
     throw new TypeError(
       `${name} must be a text such as "30s", with whole milliseconds and one of the units ${units}: for a number, use ${name}Ms`,
     );
-  };
-}
-
-/** Only warns of other values than text, because released programs may pass an object with such a property. */
-export function lenientText(log: Log, checkMs: check.Check): check.Check {
-  return (name, value) => {
-    if (typeof value === "string") text(checkMs)(name, value);
-    else log.once(`${name} is ignored, because it is not a text such as "30s": for a number, use ${name}Ms`);
   };
 }
 

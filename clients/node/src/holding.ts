@@ -77,7 +77,6 @@ export class Holding {
   /** Not sent yet, because it may lie beyond the end of the log. */
   uncheckedSeek?: Position;
   paused = false;
-  pauses = 0;
   revoked = false;
   released = false;
   /** The application knows of the partition, and not yet of its end. */

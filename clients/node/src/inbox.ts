@@ -352,7 +352,6 @@ export class Inbox {
 
   pause(holding: Holding): void {
     holding.paused = true;
-    holding.pauses++;
     holding.interrupt();
     this.#regulate([holding]);
   }

@@ -39,7 +39,6 @@ export class Member {
   readonly listener: Listener;
   /** True once nothing more can be committed. */
   hasLeft = false;
-  isStoppedByHandler = false;
   /** Undefined for a reader, which commits nothing. */
   readonly input?: LoopInput;
   #loop?: { driver?: Driver; isPoll?: boolean; awaitsClose?: boolean };
@@ -206,8 +205,7 @@ export class Member {
   // The end
 
   stop(interruption?: "signal" | "client"): void {
-    if (!this.subscription.isStopped)
-      [this.isStoppedByHandler, this.#interruption] = [this.calls.caller !== undefined, interruption];
+    if (!this.subscription.isStopped) this.#interruption = interruption;
     this.subscription.stop();
   }
 

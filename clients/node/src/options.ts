@@ -118,7 +118,7 @@ export interface ConsumeOptions extends AssignmentListener {
 export interface RetryOptions {
   /**
    * "retry" keeps trying. The others apply after the last attempt; "stop" rejects with the handler's error.
-   * Default: "deadLetter" if there is such a topic. Otherwise "retry", but "skip" in `run`.
+   * Default: "deadLetter" if there is such a topic. Otherwise "retry".
    */
   onFailure?: "retry" | "stop" | "deadLetter" | "skip";
   /** In all; not with "retry". Default: 3. */

@@ -2,7 +2,6 @@
 import * as check from "./checks.js";
 import * as durations from "./durations.js";
 import { withCauses } from "./errors.js";
-import { orDigits } from "./lenient.js";
 import type { Duration, RetryOptions } from "./options.js";
 
 const MAX_BACKOFF_MS = 30_000;
@@ -10,8 +9,8 @@ export const DEFAULT_BACKOFF_MS = 1_000;
 
 export const RETRY_OPTIONS = {
   onFailure: check.oneOf("retry", "stop", "deadLetter", "skip"),
-  attempts: orDigits(check.attempts),
-  backoffMs: orDigits(check.duration),
+  attempts: check.attempts,
+  backoffMs: check.duration,
   backoff: durations.text(check.duration),
   deadLetter: check.name,
 };
@@ -67,8 +66,8 @@ export type Verdict = { failures: number } & (
 );
 
 /** Completes the options, and throws if they contradict each other. */
-export function policyOf(given: RetryOptions, byDefault: "retry" | "skip", topics: string[]): Policy {
-  const { deadLetter, onFailure = deadLetter ? "deadLetter" : byDefault, attempts = 3 } = given;
+export function policyOf(given: RetryOptions, topics: string[]): Policy {
+  const { deadLetter, onFailure = deadLetter ? "deadLetter" : "retry", attempts = 3 } = given;
   if (onFailure === "deadLetter" && !deadLetter)
     throw new TypeError('onFailure "deadLetter" needs a topic in deadLetter');
   if (onFailure !== "deadLetter" && deadLetter)
@@ -80,8 +79,8 @@ export function policyOf(given: RetryOptions, byDefault: "retry" | "skip", topic
     throw new RangeError(`the dead letters in ${deadLetter} would be consumed again`);
   return {
     onFailure,
-    attempts: onFailure === "retry" ? Infinity : Number(attempts),
-    backoffMs: Number(durations.msOf(given, "backoff") ?? DEFAULT_BACKOFF_MS),
+    attempts: onFailure === "retry" ? Infinity : attempts,
+    backoffMs: durations.msOf(given, "backoff") ?? DEFAULT_BACKOFF_MS,
     deadLetter,
   };
 }

@@ -79,8 +79,6 @@ export class Processor {
     private readonly handler: (record: ConsumedRecord) => unknown,
     private readonly failures: Failures,
     concurrency: number,
-    /** "run" keeps what released programs rely on. */
-    private readonly form: "run" | "process",
   ) {
     this.#scheduler = new Scheduler(concurrency);
   }
@@ -163,19 +161,14 @@ export class Processor {
   async #attempt(task: Task<Feed>): Promise<void> {
     const { subscription } = this.member;
     const { source, retries } = task.lane;
-    if (this.form === "run" && task.pauses !== source.holding.pauses) task.failures = 0;
-    task.pauses = source.holding.pauses;
-    const restore = this.form === "process" ? saved(task.record) : undefined;
+    const restore = saved(task.record);
     try {
       source.markOldest(this.#scheduler.concurrency === 1);
-      if (hasPromises(await this.member.handle(this.handler, task.record))) {
-        if (this.form === "process") throw new WrongUse(NOT_AWAITED);
-        subscription.log.once(NOT_AWAITED);
-      }
+      if (hasPromises(await this.member.handle(this.handler, task.record))) throw new WrongUse(NOT_AWAITED);
       subscription.counters.processed++;
       this.#scheduler.finish(task);
     } catch (thrown) {
-      restore?.();
+      restore();
       source.markOldest(false);
       await this.#settleFailure(task, thrown);
     }
@@ -192,11 +185,8 @@ export class Processor {
       if (verdict.action === "stop") throw thrown;
       if (verdict.action === "retry")
         return this.#scheduler.postpone(task, performance.now() + verdict.delayMs);
-      // A shutdown may have caused the failure.
-      const isAtFault =
-        !this.member.subscription.isStopped || (this.form === "run" && this.member.isStoppedByHandler);
       if (
-        isAtFault &&
+        !this.member.subscription.isStopped && // a shutdown may have caused the failure
         source.isValid &&
         (await this.failures.giveUp(task.record, thrown, task.failures, isWanted))
       ) {

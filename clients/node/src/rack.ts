@@ -100,7 +100,7 @@ export class Rack {
     return addresses;
   }
 
-  /** Returns a channel if its broker answers with the cluster's id. */
+  /** Returns a channel if its broker answers. A broker of another cluster refuses the call. */
   async #check(address: string, signal: AbortSignal): Promise<Channel | undefined> {
     const channel = this.connection.open(address);
     const forget = onAbort(signal, () => channel.cancel("the search is over"));
@@ -108,7 +108,7 @@ export class Rack {
       .checkPort()
       .then(() => channel.unary(AdminService.method.listTopics, { pageSize: 1 }, HANDSHAKE_MS))
       .then(
-        () => channel.isInCluster,
+        () => true,
         () => false,
       );
     forget();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 import * as check from "./checks.js";
 import { Iteration } from "./iteration.js";
-import * as lenient from "./lenient.js";
 import type { Member } from "./member.js";
 import type { Abortable } from "./options.js";
 import type { ConsumedRecord } from "./records.js";
@@ -24,16 +23,14 @@ export class Reader implements AsyncIterable<ConsumedRecord>, AsyncDisposable {
   /** Yields lists of one partition's records. Asking for the next marks a list as done. */
   batches(): AsyncGenerator<ConsumedRecord[], void> {
     if (arguments.length > 0)
-      this.#member.subscription.log.once(
-        "batches ignores its arguments: for limits, use processBatches or poll",
-      );
+      throw new TypeError("batches takes no arguments: for limits, use processBatches or poll");
     return new Iteration(this.#member).lists();
   }
 
   /** Begins before the loop does. Resolves when a member has joined, or a reader knows its start. */
   async ready(given?: Abortable): Promise<void> {
-    check.options(given, { signal: check.signal });
-    await unlessAborted(this.#member.ready(), given?.signal);
+    const signal = check.onlySignal(given);
+    await unlessAborted(this.#member.ready(), signal);
   }
 
   /** Ends the loop after the current record. */
@@ -43,7 +40,7 @@ export class Reader implements AsyncIterable<ConsumedRecord>, AsyncDisposable {
 
   /** Ends the reading after the records in progress. A member commits those that are done, and leaves its group. */
   async close(given?: Abortable): Promise<void> {
-    const signal = lenient.onlySignal(this.#member.subscription.log, "close", given);
+    const signal = check.onlySignal(given);
     await this.#member.close(signal);
     signal?.throwIfAborted();
   }

@@ -16,8 +16,6 @@ export interface Source {
 /** Record between its source and the finished prefix of its partition. */
 export class Task<S extends Source> {
   failures = 0;
-  /** Pauses of its partition before its last attempt. */
-  pauses = 0;
   dueAt = 0;
   finished = false;
   /** Next task of the partition, and next one with the same key. */

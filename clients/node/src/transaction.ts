@@ -7,7 +7,6 @@ import { prepare } from "./codec.js";
 import { asFailure } from "./errors.js";
 import { NewRecordSchema } from "./generated/taffrail/v1/log_service_pb.js";
 import { type TopicRecords, TopicRecordsSchema } from "./generated/taffrail/v1/transaction_service_pb.js";
-import * as lenient from "./lenient.js";
 import { Log } from "./log.js";
 import type { NewRecord } from "./records.js";
 import { sampledTrace, SendSpan, type TraceHeaders } from "./tracing.js";
@@ -31,7 +30,7 @@ export class Transaction {
     if (this.#ended) throw new Error("the transaction has ended");
     try {
       check.name("the topic", topic);
-      lenient.options(this.#log, "send", given, { partition: check.index });
+      check.options(given, { partition: check.index });
       this.#add(topic, record, given.partition);
     } catch (error) {
       this.#failure ??= error as Error;

@@ -11,7 +11,6 @@ import {
   type TopicRecords,
   TransactionService,
 } from "./generated/taffrail/v1/transaction_service_pb.js";
-import * as lenient from "./lenient.js";
 import type { Log } from "./log.js";
 import type { TransactionOptions } from "./options.js";
 import type { TraceHeaders } from "./tracing.js";
@@ -19,9 +18,11 @@ import type { TraceHeaders } from "./tracing.js";
 const { openWriter, transact, closeWriter } = TransactionService.method;
 const CLOSE_MS = 3_000; // the cluster closes an unused writer by itself later
 
-export function writerOptions(log: Log): Record<keyof TransactionOptions, check.Check> {
-  return { name: lenient.text, timeoutMs: check.index, timeout: durations.lenientText(log, check.timeout) };
-}
+export const WRITER_OPTIONS = {
+  name: check.name,
+  timeoutMs: check.index,
+  timeout: durations.text(check.timeout),
+};
 
 /** Records of a transaction, with the trace of the first one that has one. */
 export interface Output {

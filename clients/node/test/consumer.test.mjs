@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises";
 import { describe, test } from "node:test";
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { RetryLater } from "taffrail";
-import { node, scene, until } from "./support.mjs";
+import { node, program, scene, until } from "./support.mjs";
 
 const ALL = { maxRecords: 3, timeoutMs: 60_000 };
 const offsets = (records) => records.map((record) => record.offset);
@@ -138,7 +138,7 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
     const { consume, committed } = await scene(t);
     const skip = { onFailure: "skip", attempts: 1 };
     for (const run of [
-      (consumer) => consumer.run(() => (function* () {})(), skip),
+      (consumer) => consumer.process(() => (function* () {})(), skip),
       (consumer) =>
         consumer.processBatches((records) => records.map(async () => {}), { ...skip, maxRecords: 3 }),
       (consumer) => consumer.process(() => consumer.commit(), { ...skip, concurrency: 2 }),
@@ -277,4 +277,59 @@ describe("consumers", { skip: !node, concurrency: 4 }, () => {
     await forms.loop(reader, (record) => seen.push(record.offset) && reader.stop());
     assert.deepEqual(seen, [3]);
   });
+
+  test("a last call with nothing left to do succeeds", async (t) => {
+    const { client, topic, consume } = await scene(t);
+    const consumer = consume({ autoCommit: false });
+    for await (const record of consumer) {
+      await consumer.commit();
+      if (record.offset === 1) break;
+    }
+    let ended;
+    await client.transactionalProducer(topic).transaction((tx) => (ended = tx));
+    await client.close();
+    await Promise.all([consumer.commit(), client.flush(), client.ready(), ended.abort()]);
+  });
+
+  test("a member that commits by hand may ask for several records at once", async (t) => {
+    const records = (await scene(t)).consume({ autoCommit: false })[Symbol.asyncIterator]();
+    const results = await Promise.all([records.next(), records.next(), records.next()]);
+    assert.deepEqual(
+      results.map((each) => each.value.offset),
+      [0, 1, 2],
+    );
+    await records.return();
+  });
+
+  test("close ends an iterator that was dropped", async (t) => {
+    const { client, consume, members } = await scene(t);
+    const first = (consumer) => consumer[Symbol.asyncIterator]().next();
+    await first(consume());
+    await client.close({ signal: AbortSignal.timeout(60_000) });
+    assert.equal(await members(), 0);
+  });
+
+  test("a stopped member without a commit frees its id and its group", async (t) => {
+    const { client, topic, consume } = await scene(t);
+    for (let round = 0; round < 3; round++) {
+      const consumer = consume({ autoCommit: false, memberId: "only" });
+      await forms.loop(consumer, () => consumer.stop());
+    }
+    await client.deleteGroup(topic);
+  });
+
+  test("a stopped member without a commit lets the program end", async (t) => {
+    const { topic, members } = await scene(t);
+    await program(`
+      const options = { group: "${topic}", autoCommit: false, releaseTimeoutMs: 600_000 };
+      const consumer = (await connect("${node}")).consume("${topic}", options);
+      for await (const record of consumer) consumer.stop();`);
+    assert.equal(await members(), 0);
+  });
+
+  test("flush handles the failure of a first send", () =>
+    program(`
+      const client = await connect("${node}");
+      client.send("node-missing", { value: "v" });
+      await client.flush().catch(() => {});`));
 });

@@ -64,7 +64,7 @@ test("wrong use is an error at once", async (t) => {
     () => client.consume("t", { group: "g", *onRevoked() {} }),
     () => client.createTopic("t", 3),
     () => client.transactionalProducer("g").transaction(function* () {}),
-    () => consumer.run({ eachMessage: handle }),
+    () => consumer.process({ eachMessage: handle }),
     () => consumer.process(async function* () {}),
     () => consumer.process(class {}),
     () => consumer.process(handle, { attempts: 2 }),
@@ -78,34 +78,35 @@ test("wrong use is an error at once", async (t) => {
   }
 });
 
-test("an argument that a released call ignores causes one warning", async (t) => {
-  const [record, signal] = [{ value: "v" }, AbortSignal.abort()];
-  const consume = (client) => client.consume("t", { group: "g", signal });
-  const aborted = (promise) => assert.rejects(promise, { name: "AbortError" });
-  for (const call of [
-    (client) => aborted(client.send("t", { ...record, partition: 1 }, { signal })),
-    (client) => aborted(client.send("t", record, { key: "k", signal })),
-    (client) => aborted(client.append("t", [record], { offset: 0, signal })),
-    (client) => aborted(client.resetGroup("g", undefined, { signal })),
-    (client) => aborted(client.call(AdminService.method.listTopics, { name: "t" }, { signal })),
-    (client) => client.flush(1_000),
-    (client) => client.close("SIGTERM"),
-    (client) =>
-      client.transactionalProducer("g").transaction((tx) => [tx.send("t", record, { key: "k" }), tx.abort()]),
-    (client) => consume(client).run(() => {}, { onFailure: "stop", concurrency: 2 }),
-    (client) => consume(client).runTransactions(() => {}, { deadLetter: "d" }),
-    (client) => consume(client).batches({ maxRecords: 5 }),
+test("an error names an argument that would have no effect", async (t) => {
+  const { client, address } = await offline(t);
+  const record = { value: "v" };
+  const consume = (given) => client.consume("t", { group: "g", ...given });
+  const transaction = (fill) => client.transactionalProducer("g").transaction(fill);
+  for (const [message, call] of [
+    [/no field partition/, () => client.send("t", { ...record, partition: 1 })],
+    [/no option key/, () => client.send("t", record, { key: "k" })],
+    [/no option offset/, () => client.append("t", [record], { offset: 0 })],
+    [/the new position/, () => client.resetGroup("g", undefined)],
+    [/no field name/, () => client.call(AdminService.method.listTopics, { name: "t" })],
+    [/the options/, () => client.flush(1_000)],
+    [/the options/, () => client.close("SIGTERM")],
+    [/signal/, () => client.flush({ signal: null })],
+    [/partitions/, () => client.createTopic("t", { partitions: "2" })],
+    [/tlsCa/, () => connect(address, { tlsCa: "" })],
+    [/no option key/, () => transaction((tx) => tx.send("t", record, { key: "k" }))],
+    [/no option attempts/, () => consume({ attempts: 1 })],
+    [/no option deadLetter/, () => consume().runTransactions(() => {}, { deadLetter: "d" })],
+    [/no arguments/, () => consume().batches({ maxRecords: 5 })],
+    [/commit got undefined/, () => consume().commit(undefined)],
   ]) {
-    const { client, log } = await offline(t);
-    await call(client);
-    await call(client);
-    assert.equal(log.length, 1, String(call));
+    await assert.rejects(async () => call(), { name: "TypeError", message }, String(call));
   }
 });
 
-test("the file of a credential may be a URL, and may be inherited", async (t) => {
-  const { address } = await offline(t, { tlsCa: null, tokenFile: false });
-  const inherited = Object.create({ tlsCa: new URL("../package.json", import.meta.url) });
+test("the file of a credential may be inherited", async (t) => {
+  const { address } = await offline(t);
+  const inherited = Object.create({ tlsCa: `${import.meta.dirname}/../package.json` });
   await assert.rejects(connect(address, inherited), /must contain PEM/);
 });
 

@@ -64,14 +64,13 @@ const TABLE = {
       timestampMs: NUMBER,
       deliverAt: [0, Date.now(), new Date(SECONDS), new Date(NaN)],
       deliver_at: [new Date()],
+      partition: [1],
       deliverAfter: [5, "5", "-1s", new Date()],
     },
     warned: [
       { timestampMs: SECONDS },
       { headers: { [DUE]: `${SECONDS}` } },
       { headers: { [DUE.toUpperCase()]: "0" } },
-      { partition: 1 },
-      { delay: 5, offset: 0 },
     ],
   },
   SendOptions: {
@@ -99,17 +98,12 @@ const TABLE = {
     refused: {
       ...all("group memberId signal", OTHER),
       ...all("rejoinTimeoutMs releaseTimeoutMs", NUMBER),
-      ...all("rejoinTimeout releaseTimeout", ["0s", "4w", ...TEXT]),
+      ...all("rejoinTimeout releaseTimeout", [5, "0s", "4w", ...TEXT]),
       start: [0, ...START],
-      autoCommit: FLAG,
+      autoCommit: ["", ...FLAG],
+      fromBeginning: [true],
     },
-    warned: [
-      { rejoinTimeout: 5 },
-      { rejoinTimeoutMs: 0 },
-      { releaseTimeoutMs: 60 },
-      { autoCommit: "" },
-      { fromBeginning: true },
-    ],
+    warned: [{ rejoinTimeoutMs: 0 }, { releaseTimeoutMs: 60 }],
   },
   RetryOptions: {
     call: looping("process"),
@@ -132,8 +126,8 @@ const TABLE = {
   },
   TransactionOptions: {
     call: ({ client }, given) => client.transactionalProducer("g", given),
-    refused: { name: OTHER, timeoutMs: NUMBER, timeout: ["0s", ...TEXT] },
-    warned: [{ timeoutMs: 0 }, { timeoutMs: 10 }, { timeout: 5 }],
+    refused: { name: OTHER, timeoutMs: NUMBER, timeout: [5, "0s", ...TEXT] },
+    warned: [{ timeoutMs: 0 }, { timeoutMs: 10 }],
   },
   TransformOptions: { call: looping("runTransactions"), refused: { maxRecords: COUNT } },
   TopicOptions: {

@@ -64,7 +64,7 @@ describe("with a node", { skip: !node }, () => {
     };
     await client
       .consume(topic, { group: topic, signal: controller.signal })
-      .run(handler, { backoffMs: 3_600_000 });
+      .process(handler, { backoffMs: 3_600_000 });
     await assertLeftAt(2n);
   });
 

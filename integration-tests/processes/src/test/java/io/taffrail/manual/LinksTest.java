@@ -41,7 +41,7 @@ class LinksTest {
                 .contains(
                         "bin/taffrail",
                         "broker-node/src/main/java/io/taffrail/broker/config/ConfigTable.java",
-                        "clients/node/src/lenient.ts",
+                        "clients/node/src/index.ts",
                         "console/src/main/jte/queues.jte",
                         "deploy/helm/taffrail/files/alerts.yml",
                         "deploy/helm/taffrail/values.yaml",
