@@ -369,6 +369,9 @@ func newMember(client *taffrail.Client, c command) *member {
 	if r := c.Retry; r != nil {
 		action := map[string]taffrail.FailureAction{"retry": taffrail.KeepTrying, "stop": taffrail.Stop, "deadLetter": taffrail.DeadLetter, "skip": taffrail.Skip}[r.OnFailure]
 		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: r.Attempts, Backoff: r.BackoffMs.duration(), DeadLetter: r.DeadLetter, OnFailure: action}))
+	} else if !c.Manual && c.Output == "" && c.Poll == nil && c.Batch == nil && c.Concurrency == nil {
+		// A plain loop ends at the first failure, as it does in the other languages.
+		options = append(options, taffrail.Retrying(taffrail.Retry{Attempts: 1, OnFailure: taffrail.Stop}))
 	}
 	m := &member{released: make(chan struct{}), terms: c}
 	if c.Callbacks || c.StartAt != nil {
@@ -458,9 +461,10 @@ func (m *member) run(c command) error {
 		return m.ProcessBatches(m.life, c.Batch.options(), m.handleAll)
 	case c.Concurrency != nil:
 		return m.Process(m.life, taffrail.ProcessOptions{Concurrency: *c.Concurrency}, m.handle)
+	case c.Output == "" && c.Manual:
+		return m.poll(taffrail.BatchOptions{MaxRecords: 1})
 	case c.Output == "":
-		//lint:ignore SA1019 released programs still call Run
-		return m.Run(m.life, m.handle)
+		return m.Process(m.life, taffrail.ProcessOptions{}, m.handle)
 	}
 	return m.RunTransactions(m.life, taffrail.TransactionOptions{Name: c.Name}, func(ctx context.Context, tx *taffrail.Transaction, records []taffrail.Record) error {
 		for _, r := range records {

@@ -180,8 +180,8 @@ class Member {
       if (output) await consumer.runTransactions(this.#transform, { name });
       else if (batch) await consumer.processBatches(this.#handleList, { ...batch, ...retry });
       else if (poll) await this.#poll(poll);
-      else if (concurrency !== undefined) await consumer.process(this.#handle, { concurrency, ...retry });
-      else if (retry) await consumer.run(this.#handle, retry);
+      else if (retry || concurrency !== undefined)
+        await consumer.process(this.#handle, { concurrency, ...retry });
       else for await (const record of consumer) await this.#handle(record);
       if (commitAtEnd) await consumer.commit();
     } finally {

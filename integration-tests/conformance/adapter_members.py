@@ -135,11 +135,9 @@ class Member:
         if lists := command.get("batch"):
             terms |= {"max_records": lists["maxRecords"], "max_wait": lists["maxWaitMs"] / 1000}
             await done(consumer.process_batches(in_style(self.handle_all), **terms))
-        elif "concurrency" in command:
-            terms["concurrency"] = command["concurrency"]
+        elif "concurrency" in command or "retry" in command:
+            terms["concurrency"] = command.get("concurrency", 1)
             await done(consumer.process(in_style(self.handle), **terms))
-        elif "retry" in command:
-            await done(consumer.run(in_style(self.handle), **terms))
         elif lists := command.get("poll"):
             limits = lists["maxRecords"], lists["maxWaitMs"] / 1000
             while (records := await done(consumer.poll(*limits))) or not self.is_stopped:

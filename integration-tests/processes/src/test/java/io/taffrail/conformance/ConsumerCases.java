@@ -213,7 +213,7 @@ record ConsumerCases(Run run) {
                 () -> client.join("retry", retry).failure().equals("BATCH_TOO_LARGE"));
         assertThat(run.committed()).containsExactly(1L);
 
-        Member skipping = client.join("retry", Json.of("attempts", 1, "backoffMs", 10));
+        Member skipping = client.join("retry", Json.of("attempts", 1, "onFailure", "skip"));
         skipping.awaitDone(1);
         assertThat(skipping.offsets(0)).containsExactly(2L);
     }

@@ -31,12 +31,12 @@ record HandlerCases(Run run) {
     }
 
     @Case
-    void newFormsKeepTryingAndTheReleasedOneDoesOnRequest() throws Exception {
+    void handlersKeepTryingByDefaultAndOnRequest() throws Exception {
         Client client = run.begin(1);
         run.append(0, "a", "outage", "b");
         Map<String, List<Object>> forms =
                 Map.of(
-                        ".run", List.of("retry", Json.of("backoffMs", 10, "onFailure", "retry")),
+                        ".chosen", List.of("retry", Json.of("backoffMs", 10, "onFailure", "retry")),
                         ".process", List.of("retry", QUICKLY, "concurrency", 1),
                         ".batches", List.of("retry", QUICKLY, "batch", Run.lists(1, 100)));
 
@@ -55,11 +55,11 @@ record HandlerCases(Run run) {
             assertThat(member.offsets(0)).as(group).containsExactly(0L, 1L, 2L);
             assertThat(run.judge().committed(group)).containsExactly(3L);
         }
-        assertThat(run.log()).contains(run.name()).doesNotContain("will be skipped");
+        assertThat(run.log()).contains(run.name());
     }
 
     @Case
-    void stopAndSkipAreChoicesAndOnlyAnUnchosenSkipWarns() throws Exception {
+    void stopAndSkipAreChoices() throws Exception {
         Client client = run.begin(1);
         run.append(0, "a", "poison", "b");
 
@@ -78,10 +78,6 @@ record HandlerCases(Run run) {
         assertThat(skipping.stats().get("skipped").asInt()).isEqualTo(1);
         skipping.stop();
         assertThat(run.committed()).containsExactly(3L);
-        assertThat(run.log()).doesNotContain("will be skipped");
-
-        client.join("retry", QUICKLY);
-        run.awaitLogged("will be skipped");
     }
 
     @Case

@@ -116,10 +116,8 @@ final class JavaMember {
                     terms.at("/batch/maxRecords").asInt(),
                     Duration.ofMillis(terms.at("/batch/maxWaitMs").asInt()),
                     this::handleAll);
-        } else if (terms.has("concurrency")) {
-            processor.process(terms.get("concurrency").asInt(), this::handle);
         } else {
-            processor.run(this::handle);
+            processor.process(terms.path("concurrency").asInt(1), this::handle);
         }
     }
 
