@@ -55,7 +55,10 @@ public record LogConfig(
                     OptionalLong.empty(),
                     Duration.ofDays(1),
                     1 << 20,
-                    4 << 10, Duration.ZERO, Duration.ofMillis(Long.MAX_VALUE), CompactionPolicy.EAGER);
+                    4 << 10,
+                    Duration.ZERO,
+                    Duration.ofMillis(Long.MAX_VALUE),
+                    CompactionPolicy.EAGER);
 
     /**
      * Maximum size of a decompressed batch, as a multiple of {@link #maxMessageBytes}. Protects

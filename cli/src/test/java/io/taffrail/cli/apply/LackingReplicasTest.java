@@ -58,7 +58,8 @@ class LackingReplicasTest {
                 false,
                 List.of(),
                 List.of(),
-                Optional.empty(), Optional.empty());
+                Optional.empty(),
+                Optional.empty());
     }
 
     private static Wanted.Topic wanted(Optional<Integer> factor) {

@@ -42,7 +42,8 @@ class RisksTest {
                                                 false,
                                                 0,
                                                 id == 4,
-                                                id == 4 ? "" : "it holds 7 replicas", ""))
+                                                id == 4 ? "" : "it holds 7 replicas",
+                                                ""))
                         .toList();
         return new ClusterDescription(
                 "id",
@@ -70,7 +71,18 @@ class RisksTest {
                                                 0,
                                                 Optional.of(Duration.ofSeconds(silentSeconds[id]))))
                         .toList();
-        return Optional.of(new QuorumDescription(1, 0, 1, 1, 1, OptionalLong.empty(), peers, List.of(), List.of(), List.of()));
+        return Optional.of(
+                new QuorumDescription(
+                        1,
+                        0,
+                        1,
+                        1,
+                        1,
+                        OptionalLong.empty(),
+                        peers,
+                        List.of(),
+                        List.of(),
+                        List.of()));
     }
 
     private static Risks restartWith(
@@ -97,7 +109,8 @@ class RisksTest {
                         false,
                         List.of(adding),
                         List.of(),
-                        Optional.empty(), Optional.empty());
+                        Optional.empty(),
+                        Optional.empty());
         TopicDescription topic =
                 new TopicDescription(
                         "t",
@@ -107,7 +120,8 @@ class RisksTest {
                         false,
                         "",
                         List.of(),
-                        List.of(partition), Optional.empty());
+                        List.of(partition),
+                        Optional.empty());
         return Risks.ofRestart(cluster(3), quorum(0, 0, 0), List.of(topic));
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.cli.fake;
 
 import com.google.protobuf.Duration;
 import io.grpc.stub.StreamObserver;
+import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.*;
 import io.taffrail.model.LogError;
@@ -182,17 +183,26 @@ final class FakeAdminService extends FakeReassignments {
                     if (!cluster.describesItself()) {
                         throw refusal(LogError.FAILED_PRECONDITION, "not now");
                     }
-                    return DescribeClusterResponse.newBuilder()
-                            .setClusterId(FakeCluster.CLUSTER_ID)
-                            .setVersion(MetadataVersion.newBuilder().setTerm(1).setIndex(20))
-                            .setActiveControllerId(0)
-                            .addControllerIds(0)
-                            .setFeatureLevel(1)
-                            .setMaxFeatureLevel(1)
-                            .addAllBrokers(
-                                    cluster.logs().brokers().stream().map(this::broker).toList())
-                            .setHealth(cluster.health())
-                            .build();
+                    DescribeClusterResponse described =
+                            DescribeClusterResponse.newBuilder()
+                                    .setClusterId(FakeCluster.CLUSTER_ID)
+                                    .setVersion(
+                                            MetadataVersion.newBuilder().setTerm(1).setIndex(20))
+                                    .setActiveControllerId(0)
+                                    .addControllerIds(0)
+                                    .setFeatureLevel(1)
+                                    .setMaxFeatureLevel(1)
+                                    .addAllBrokers(
+                                            cluster.logs().brokers().stream()
+                                                    .map(this::broker)
+                                                    .toList())
+                                    .setHealth(cluster.health())
+                                    .build();
+                    return request.getIncludeVerdict()
+                            ? described.toBuilder()
+                                    .setVerdict(HealthVerdicts.of(described, quorum()))
+                                    .build()
+                            : described;
                 });
     }
 
@@ -212,42 +222,41 @@ final class FakeAdminService extends FakeReassignments {
     @Override
     public void describeQuorum(
             DescribeQuorumRequest request, StreamObserver<DescribeQuorumResponse> out) {
-        answer(
-                out,
-                () ->
-                        DescribeQuorumResponse.newBuilder()
-                                .setTerm(1)
-                                .setLastLogIndex(20)
-                                .setCommitIndex(20)
-                                .setAppliedIndex(20)
-                                .addPeers(
-                                        QuorumPeer.newBuilder()
-                                                .setDirectoryId(FakeCluster.CLUSTER_ID)
-                                                .setRole(QuorumRole.QUORUM_ROLE_LEADER)
-                                                .setRaftAddress("127.0.0.1:9651")
-                                                .setApiAddress(cluster.bootstrap())
-                                                .setMatchIndex(20))
-                                .addPeers(
-                                        QuorumPeer.newBuilder()
-                                                .setNodeId(1)
-                                                .setDirectoryId(FakeCluster.CLUSTER_ID)
-                                                .setRole(QuorumRole.QUORUM_ROLE_FOLLOWER)
-                                                .setRaftAddress("127.0.0.1:9751")
-                                                .setApiAddress("127.0.0.1:9750")
-                                                .setMatchIndex(18)
-                                                .setLagEntries(2)
-                                                .setSinceLastContact(
-                                                        Duration.newBuilder().setNanos(40_000_000)))
-                                .addPeers(
-                                        QuorumPeer.newBuilder()
-                                                .setNodeId(2)
-                                                .setDirectoryId(FakeAdminCluster.LOST_DIRECTORY)
-                                                .setRole(QuorumRole.QUORUM_ROLE_FOLLOWER)
-                                                .setRaftAddress("127.0.0.1:9851")
-                                                .setApiAddress("127.0.0.1:9850")
-                                                .setSinceLastContact(
-                                                        Duration.newBuilder().setSeconds(60)))
-                                .build());
+        answer(out, this::quorum);
+    }
+
+    private DescribeQuorumResponse quorum() {
+        return DescribeQuorumResponse.newBuilder()
+                .setTerm(1)
+                .setLastLogIndex(20)
+                .setCommitIndex(20)
+                .setAppliedIndex(20)
+                .addPeers(
+                        QuorumPeer.newBuilder()
+                                .setDirectoryId(FakeCluster.CLUSTER_ID)
+                                .setRole(QuorumRole.QUORUM_ROLE_LEADER)
+                                .setRaftAddress("127.0.0.1:9651")
+                                .setApiAddress(cluster.bootstrap())
+                                .setMatchIndex(20))
+                .addPeers(
+                        QuorumPeer.newBuilder()
+                                .setNodeId(1)
+                                .setDirectoryId(FakeCluster.CLUSTER_ID)
+                                .setRole(QuorumRole.QUORUM_ROLE_FOLLOWER)
+                                .setRaftAddress("127.0.0.1:9751")
+                                .setApiAddress("127.0.0.1:9750")
+                                .setMatchIndex(18)
+                                .setLagEntries(2)
+                                .setSinceLastContact(Duration.newBuilder().setNanos(40_000_000)))
+                .addPeers(
+                        QuorumPeer.newBuilder()
+                                .setNodeId(2)
+                                .setDirectoryId(FakeAdminCluster.LOST_DIRECTORY)
+                                .setRole(QuorumRole.QUORUM_ROLE_FOLLOWER)
+                                .setRaftAddress("127.0.0.1:9851")
+                                .setApiAddress("127.0.0.1:9850")
+                                .setSinceLastContact(Duration.newBuilder().setSeconds(60)))
+                .build();
     }
 
     @Override

@@ -15,7 +15,8 @@ class ListCommandTest {
     @ParameterizedTest
     @CsvSource({"0, '[3, 0, 0, 0.0s]'", "1, '[3, 1, >=0, >=0.0s]'", "3, '[3, 3, ?, ?]'"})
     void aLagThatLacksPartitionsIsMarked(int unknown, String cells) {
-        GroupSummary group = new GroupSummary("billing", GroupKind.CONSUMER, GroupState.EMPTY, 0, "", "");
+        GroupSummary group =
+                new GroupSummary("billing", GroupKind.CONSUMER, GroupState.EMPTY, 0, "", "");
 
         assertThat(ListCommand.cells(new GroupLag(group, 0, Duration.ZERO, 3, unknown)))
                 .hasToString(cells);

@@ -18,10 +18,22 @@ class DecommissionProgressTest {
     private void look(int left, int stuck) {
         progress.update(
                 new DecommissionStatus(
-                        new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.ACTIVE, false, true, 0, false, "", ""),
+                        new BrokerSummary(
+                                3,
+                                1,
+                                "a:1",
+                                "",
+                                BrokerSummary.State.ACTIVE,
+                                false,
+                                true,
+                                0,
+                                false,
+                                "",
+                                ""),
                         left,
                         OptionalLong.of(2_000_000),
-                        IntStream.range(0, stuck).mapToObj(n -> PartitionRef.of("t", n)).toList(), Optional.empty()));
+                        IntStream.range(0, stuck).mapToObj(n -> PartitionRef.of("t", n)).toList(),
+                        Optional.empty()));
     }
 
     @Test
@@ -92,7 +104,9 @@ class DecommissionProgressTest {
 
     @Test
     void doesNotAskToStopADeadBroker() {
-        progress.update(new DecommissionStatus(dead(), 0, OptionalLong.empty(), List.of(), Optional.empty()));
+        progress.update(
+                new DecommissionStatus(
+                        dead(), 0, OptionalLong.empty(), List.of(), Optional.empty()));
 
         assertThat(progress.sentence(3, Optional.of(false)))
                 .isEqualTo("broker 3 is empty and down: run 'taffrail broker unregister 3'");
@@ -123,6 +137,7 @@ class DecommissionProgressTest {
     }
 
     private static BrokerSummary dead() {
-        return new BrokerSummary(3, 1, "a:1", "", BrokerSummary.State.FENCED, false, true, 0, false, "", "");
+        return new BrokerSummary(
+                3, 1, "a:1", "", BrokerSummary.State.FENCED, false, true, 0, false, "", "");
     }
 }

@@ -156,7 +156,8 @@ class RecoveryCommandTest {
     @Test
     void thePlanListsALogWhoseJournalIsMissing() throws IOException {
         assertThat(plan(1).out()).doesNotContain("damaged replica");
-        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1, TombstoneAges.UNKNOWN).write(new NioFileSystem(), log());
+        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1, TombstoneAges.UNKNOWN)
+                .write(new NioFileSystem(), log());
 
         requireDamagedReplica();
     }

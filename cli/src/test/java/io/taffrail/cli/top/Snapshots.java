@@ -60,7 +60,11 @@ final class Snapshots {
                 "",
                 id == 2 ? State.FENCED : State.ACTIVE,
                 false,
-                false, 0, false, "", "");
+                false,
+                0,
+                false,
+                "",
+                "");
     }
 
     static Snapshot.Topic topic(
@@ -75,7 +79,8 @@ final class Snapshots {
                         false,
                         "murmur2",
                         List.of(),
-                        List.of(partitions), Optional.empty()));
+                        List.of(partitions),
+                        Optional.empty()));
     }
 
     /**
@@ -117,7 +122,8 @@ final class Snapshots {
                 List.of(),
                 leader.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(new PartitionOffsets(0, OptionalLong.of(logEnd), logEnd)), Optional.empty());
+                        : Optional.of(new PartitionOffsets(0, OptionalLong.of(logEnd), logEnd)),
+                Optional.empty());
     }
 
     static PartitionDescription tiered(

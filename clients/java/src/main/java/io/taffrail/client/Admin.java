@@ -203,8 +203,7 @@ public interface Admin {
      *
      * @param replicationFactor new number of replicas of each partition, at least 1
      */
-    CompletableFuture<ReassignmentPlan> planReplicationFactor(
-            String topic, int replicationFactor);
+    CompletableFuture<ReassignmentPlan> planReplicationFactor(String topic, int replicationFactor);
 
     /**
      * Lists the moves in progress, ordered by topic and partition.
@@ -411,8 +410,7 @@ public interface Admin {
     CompletableFuture<TaskDescription> describeTask(String queue, TaskName job);
 
     /** Does the same for 1 to 100 jobs, in their order. */
-    CompletableFuture<List<TaskDescription>> describeTasks(
-            String queue, List<TaskName> jobs);
+    CompletableFuture<List<TaskDescription>> describeTasks(String queue, List<TaskName> jobs);
 
     /**
      * Lists the first unfinished jobs of a work queue that have one of the states, or any if none
@@ -425,8 +423,7 @@ public interface Admin {
      * Finds the first jobs of a work queue that have a key, in any state. A broker reads the whole
      * topic for that.
      */
-    CompletableFuture<List<TaskDescription>> findTasks(
-            String queue, byte[] key, int limit);
+    CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key, int limit);
 
     /**
      * Ends an unfinished job. If its previous state is HELD, the worker is told, and may still

@@ -92,7 +92,12 @@ public record ClientSettings(
                 "taffrail-java",
                 Duration.ofSeconds(10),
                 Duration.ofSeconds(30),
-                Duration.ofSeconds(20), Credentials.NONE, Optional.empty(), true, Duration.ofSeconds(10), "");
+                Duration.ofSeconds(20),
+                Credentials.NONE,
+                Optional.empty(),
+                true,
+                Duration.ofSeconds(10),
+                "");
     }
 
     public ClientSettings withClientId(String value) {

@@ -62,7 +62,16 @@ public record Credentials(
             Optional<Path> tlsCert,
             Optional<Path> tlsKey,
             Optional<Path> tokenFile) {
-        this(tlsCa, tlsCert, tlsKey, tokenFile, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
+        this(
+                tlsCa,
+                tlsCert,
+                tlsKey,
+                tokenFile,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     public Credentials withCa(Path file) {

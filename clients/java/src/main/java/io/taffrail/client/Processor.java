@@ -17,9 +17,9 @@ import java.util.Set;
  * }</pre>
  *
  * <p>A record is committed once it and all before it in its partition are finished. Partitions take
- * turns. One thread calls {@link #process} or {@link #processBatches}, once. It also
- * runs the {@link AssignmentListener}, never beside a handler of the same partitions. Any thread
- * may call {@link #stop} and {@link #stats}.
+ * turns. One thread calls {@link #process} or {@link #processBatches}, once. It also runs the
+ * {@link AssignmentListener}, never beside a handler of the same partitions. Any thread may call
+ * {@link #stop} and {@link #stats}.
  */
 public final class Processor {
     private static final int MAX_CONCURRENCY = 10_000;
@@ -96,8 +96,7 @@ public final class Processor {
      */
     public void process(int concurrency, Handler handler) throws InterruptedException {
         Positive.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
-        processing.records(
-                concurrency, Objects.requireNonNull(handler, "handler"), policy());
+        processing.records(concurrency, Objects.requireNonNull(handler, "handler"), policy());
     }
 
     /**

@@ -66,9 +66,8 @@ public final class TaffrailException extends RuntimeException {
 
     /**
      * Returns the decision of the cluster, or empty if the network, a proxy or this client caused
-     * the failure. Also empty for an invalid request that only {@link #field} explains, for a
-     * reason that only a later version knows, and for refusals of admin calls by older nodes that
-     * give only a {@link #code}.
+     * the failure. Also empty for an invalid request that only {@link #field} explains, and for a
+     * reason that only a later version knows.
      */
     public Optional<LogError> reason() {
         return Optional.ofNullable(reason);

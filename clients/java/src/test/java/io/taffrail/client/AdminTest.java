@@ -165,6 +165,14 @@ class AdminTest {
         assertThat(fake.calls).hasValue(3);
     }
 
+    @Test
+    void clientDoesNotTakeAnAnswerWithoutAVerdictForHealth() {
+        assertThatThrownBy(() -> TaffrailClient.await(client.admin().describeHealth()))
+                .isInstanceOfSatisfying(
+                        TaffrailException.class,
+                        e -> assertThat(e.reason()).contains(LogError.NODE_TOO_OLD));
+    }
+
     /** A cluster that has lost most of its nodes still reports why it cannot process a request. */
     @Test
     void saysWhatABrokerAnsweredWhereOthersAreDown() throws IOException {

@@ -47,7 +47,8 @@ class ClientProfileTest {
                                 "a:1",
                                 Credentials.NONE
                                         .withCa(folder.resolve("ca"))
-                                        .withTokenFile(home.resolve("token")), ""));
+                                        .withTokenFile(home.resolve("token")),
+                                ""));
     }
 
     @Test
@@ -69,7 +70,8 @@ class ClientProfileTest {
                                 "d:1",
                                 Credentials.NONE
                                         .withCa(folder.resolve("ca"))
-                                        .withCertificate(Path.of("c"), Path.of("k")), ""));
+                                        .withCertificate(Path.of("c"), Path.of("k")),
+                                ""));
         assertThat(load("prod")).isEqualTo(new ClientProfile("b:1,c:1", Credentials.NONE, ""));
     }
 
@@ -134,7 +136,9 @@ class ClientProfileTest {
         write("prod: {tls-ca: ca}");
 
         assertThat(ClientProfile.load(Optional.of("prod"), Optional.of("d:1"), environment))
-                .isEqualTo(new ClientProfile("d:1", Credentials.NONE.withCa(folder.resolve("ca")), ""));
+                .isEqualTo(
+                        new ClientProfile(
+                                "d:1", Credentials.NONE.withCa(folder.resolve("ca")), ""));
     }
 
     @Test

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that a client stays with its cluster although the brokers ignore the id that it sends. */
+/** Tests that a client stays with its cluster when an address leads to another one. */
 @Timeout(120)
 class ClusterPinTest {
     private static final ProducerRecord RECORD = ProducerRecord.of("t", "v");

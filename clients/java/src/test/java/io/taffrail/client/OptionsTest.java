@@ -131,9 +131,7 @@ class OptionsTest {
                     refused(
                             RETRY,
                             "onFailure",
-                            each ->
-                                    FailurePolicy.of(
-                                            each.withOnFailure(OnFailure.DEAD_LETTER))),
+                            each -> FailurePolicy.of(each.withOnFailure(OnFailure.DEAD_LETTER))),
                     refused(
                             RETRY,
                             "deadLetterTopic",

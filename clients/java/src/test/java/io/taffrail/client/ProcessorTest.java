@@ -282,7 +282,10 @@ class ProcessorTest {
                     throw new IOException("interrupted");
                 };
 
-        assertThatThrownBy(() -> processor(QUICKLY.withAttempts(1).withOnFailure(OnFailure.SKIP)).process(interrupted))
+        assertThatThrownBy(
+                        () ->
+                                processor(QUICKLY.withAttempts(1).withOnFailure(OnFailure.SKIP))
+                                        .process(interrupted))
                 .isInstanceOf(InterruptedException.class);
         assertThat(groups.committed("t", 0)).isZero();
     }

@@ -83,10 +83,7 @@ final class QueuePages {
                 stillDead(visit, queue, rows));
     }
 
-    /**
-     * Leaves out the letters that were discarded, or redriven singly. Below feature level 5, there
-     * are none.
-     */
+    /** Leaves out the letters that were discarded, or redriven singly. */
     private static List<DeadLetterRow> stillDead(
             Visit visit, QueueDescription queue, List<DeadLetterRow> rows) {
         PartitionRef partition = PartitionRef.of(queue.settings().deadTopic(), 0);
@@ -111,7 +108,7 @@ final class QueuePages {
             if (Reading.isOutage(e)) {
                 throw e;
             }
-            return rows;
+            return rows; // as for a user who may read only the dead topic
         }
     }
 

@@ -22,7 +22,18 @@ class ThroughputTest {
                 seconds * 1_000,
                 List.of(
                         new TopicStatistics(
-                                ORDERS, 1, 0, 0, 0, 0, records, bytes, 2 * bytes, epoch, 0, Optional.empty())));
+                                ORDERS,
+                                1,
+                                0,
+                                0,
+                                0,
+                                0,
+                                records,
+                                bytes,
+                                2 * bytes,
+                                epoch,
+                                0,
+                                Optional.empty())));
     }
 
     @Test

@@ -54,7 +54,8 @@ class LeasedGroupPagesTest {
         List<GroupLag> groups =
                 Stream.of(
                                 LEASED,
-                                new GroupSummary("audit", GroupKind.CONSUMER, GroupState.EMPTY, 0, "", ""))
+                                new GroupSummary(
+                                        "audit", GroupKind.CONSUMER, GroupState.EMPTY, 0, "", ""))
                         .map(group -> new GroupLag(group, 0, Duration.ZERO, 0, 0))
                         .toList();
 
@@ -81,7 +82,8 @@ class LeasedGroupPagesTest {
                 new GroupDescription(
                         LEASED,
                         List.of(new GroupMember("<x>m", "<x>", "<x>", true)),
-                        List.of(uncommitted), List.of());
+                        List.of(uncommitted),
+                        List.of());
 
         assertThat(
                         render(

@@ -81,7 +81,8 @@ enum JournalBug {
                     of.highWatermark(),
                     of.tombstoneHorizon(),
                     of.compactedEndOffset(),
-                    key, TombstoneAges.UNKNOWN);
+                    key,
+                    TombstoneAges.UNKNOWN);
         }
     }
 

@@ -23,5 +23,4 @@ public record ClusterHealth(
         int underReplicatedPartitionCount,
         int reassigningPartitionCount,
         int faultyReplicaCount,
-        int contradictedPartitionCount) {
-}
+        int contradictedPartitionCount) {}

@@ -4,8 +4,7 @@ package io.taffrail.client.admin;
 import java.time.Duration;
 
 /**
- * Lag of a consumer group over its committed positions. A broker of an earlier version reports no
- * partitions.
+ * Lag of a consumer group over its committed positions.
  *
  * @param lagRecords sum of {@link GroupProgress#lagRecords}
  * @param lagTime largest {@link GroupProgress#lagTime}

@@ -32,5 +32,4 @@ public record GroupProgress(
         OptionalLong lagRecords,
         Optional<Duration> lagTime,
         Optional<Instant> commitTime,
-        boolean hasOffset) {
-}
+        boolean hasOffset) {}

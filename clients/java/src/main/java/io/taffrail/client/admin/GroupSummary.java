@@ -14,5 +14,4 @@ public record GroupSummary(
         GroupState state,
         int memberCount,
         String leaseHolder,
-        String leaseProtocol) {
-}
+        String leaseProtocol) {}

@@ -15,5 +15,4 @@ public record QueueReset(
         long offset,
         int dropped,
         long skipped,
-        boolean skippedExact) {
-}
+        boolean skippedExact) {}

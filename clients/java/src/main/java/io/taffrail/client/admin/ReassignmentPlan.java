@@ -10,8 +10,7 @@ import java.util.List;
  *     ordered by topic and partition; empty if no move would improve anything
  * @param movedReplicaCount number of replicas that the moves would copy. The other changes only
  *     remove replicas or choose another preferred leader.
- * @param brokers bytes of each broker, ordered by id. Empty for a change of the replication factor,
- *     and if nodes of an earlier version made the plan, which then ignores sizes.
+ * @param brokers bytes of each broker, ordered by id. Empty for a change of the replication factor.
  * @param warnings what the plan did not know or could not do, as text for people
  */
 public record ReassignmentPlan(

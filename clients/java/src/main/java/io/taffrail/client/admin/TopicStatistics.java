@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /**
  * Sums over the partitions of a topic. Sizes and counters cover only the partitions whose leaders
- * answered. A broker of an earlier version reports none.
+ * answered.
  *
  * @param reportedPartitionCount partitions whose leaders answered
  * @param underReplicatedPartitionCount partitions with a replica outside the ISR

@@ -28,5 +28,4 @@ public record WriterDescription(
         Optional<String> closedCause,
         Instant usedTime,
         int unmarkedCount,
-        String groupId) {
-}
+        String groupId) {}

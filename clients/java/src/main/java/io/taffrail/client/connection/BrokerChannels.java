@@ -151,7 +151,7 @@ public final class BrokerChannels implements AutoCloseable {
                 .intercept(
                         tokens.map(ConnectionToken::new).stream().toArray(ClientInterceptor[]::new))
                 .intercept(expiry.stream().toArray(ClientInterceptor[]::new))
-                .intercept(new ClusterGuard(pin)) // before those, so its queries have credentials
+                .intercept(new ClusterGuard(pin))
                 .intercept(new UnsentCalls())
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .flowControlWindow(WINDOW_BYTES)

@@ -6,7 +6,6 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
-import io.grpc.CompositeCallCredentials;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
 import io.grpc.Grpc;
@@ -36,12 +35,8 @@ final class ConnectionToken extends CallCredentials implements ClientInterceptor
     @Override
     public <Q, R> ClientCall<Q, R> interceptCall(
             MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        CallCredentials all =
-                options.getCredentials() == null
-                        ? this
-                        : new CompositeCallCredentials(options.getCredentials(), this);
         return new SimpleForwardingClientCall<>(
-                next.newCall(method, options.withCallCredentials(all))) {
+                next.newCall(method, options.withCallCredentials(this))) {
             @Override
             public void start(ClientCall.Listener<R> listener, Metadata headers) {
                 super.start(watching(listener), headers);

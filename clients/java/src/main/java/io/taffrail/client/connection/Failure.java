@@ -118,7 +118,7 @@ public record Failure(
                 text(status),
                 StatusTranslator.field(status, known),
                 address,
-                isForeign || couldNotConnect(status.getCause()),
+                isForeign || UnsentCalls.isUnsent(status.getCause()),
                 false,
                 TokenExpiry.in(status));
     }
@@ -195,15 +195,6 @@ public record Failure(
                             + " this is not the port of the node's API");
         }
         return Optional.empty();
-    }
-
-    private static boolean couldNotConnect(Throwable cause) {
-        for (Throwable at = cause; at != null; at = at.getCause()) {
-            if (at instanceof ClusterGuard.NotSent) {
-                return true;
-            }
-        }
-        return UnsentCalls.isUnsent(cause);
     }
 
     private static String text(Status status) {

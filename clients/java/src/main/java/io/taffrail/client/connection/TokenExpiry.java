@@ -14,16 +14,12 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.OptionalLong;
-import java.util.regex.Pattern;
 
 /**
  * Interceptor that marks the refusals of an expired token. Its file may be renewed at any moment,
  * so callers retry them. Thread-safe.
  */
 final class TokenExpiry implements ClientInterceptor {
-    /** Messages of released nodes, which send no {@code token_expired_at}. */
-    private static final Pattern EXPIRED = Pattern.compile("token expired|Expired JWT");
-
     /** Cause in the status of such a refusal. */
     private static final class Mark extends Exception {
         private static final long serialVersionUID = 1;
@@ -87,12 +83,9 @@ final class TokenExpiry implements ClientInterceptor {
     /** Returns whether a call failed because its token had expired. */
     static boolean isExpired(Status status, Metadata trailers) {
         return status.getCode() == Status.Code.UNAUTHENTICATED
-                && (StatusTranslator.fromTrailers(status, trailers)
-                                .filter(
-                                        refusal ->
-                                                refusal.metadata().containsKey("token_expired_at"))
-                                .isPresent()
-                        || EXPIRED.matcher(String.valueOf(status.getDescription())).find());
+                && StatusTranslator.fromTrailers(status, trailers)
+                        .filter(refusal -> refusal.metadata().containsKey("token_expired_at"))
+                        .isPresent();
     }
 
     private synchronized void accepted() {

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
-import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeBrokerRequest;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
-import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerSetting;
 import io.taffrail.client.admin.ClusterDescription;
@@ -19,13 +17,10 @@ import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.UnaryCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Admin calls that describe the cluster, its brokers and its controllers. */
 public final class ClusterCalls {
-    private static final long QUORUM_SECONDS = 5;
-
     private final Connection connection;
 
     ClusterCalls(Connection connection) {
@@ -51,27 +46,11 @@ public final class ClusterCalls {
 
     public CompletableFuture<Reply<HealthVerdict>> describeHealth() {
         return describe(true)
-                .thenCompose(this::withVerdict)
-                .thenApply(answer -> Reply.of(answer, ClusterValues::verdict));
-    }
-
-    /** Adds the verdict if the broker has an earlier version. */
-    private CompletableFuture<DescribeClusterResponse> withVerdict(
-            DescribeClusterResponse cluster) {
-        if (cluster.hasVerdict()) {
-            return CompletableFuture.completedFuture(cluster);
-        }
-        DescribeQuorumResponse unknown = DescribeQuorumResponse.getDefaultInstance();
-        CompletableFuture<DescribeQuorumResponse> quorum =
-                cluster.hasActiveControllerId()
-                        ? describeQuorum()
-                                .thenApply(reply -> (DescribeQuorumResponse) reply.message())
-                                .exceptionally(thrown -> unknown)
-                                .completeOnTimeout(unknown, QUORUM_SECONDS, TimeUnit.SECONDS)
-                        : CompletableFuture.completedFuture(unknown);
-        return quorum.thenApplyAsync(
-                found -> cluster.toBuilder().setVerdict(HealthVerdicts.of(cluster, found)).build(),
-                connection::answer);
+                .thenApply(
+                        answer -> {
+                            NodeVersion.require(answer.hasVerdict(), "the cluster's health");
+                            return Reply.of(answer, ClusterValues::verdict);
+                        });
     }
 
     public CompletableFuture<List<Reply<BrokerSetting>>> settings(int brokerId) {

@@ -81,11 +81,7 @@ public final class GroupCalls {
 
     private static List<io.taffrail.api.v1.GroupSummary> filtered(
             ListGroupsResponse page, String topic) {
-        if (!page.getTopic().equals(topic)) {
-            throw TaffrailException.of(
-                    LogError.NODE_TOO_OLD,
-                    "a broker cannot list the groups of a topic yet: upgrade all brokers");
-        }
+        NodeVersion.require(page.getTopic().equals(topic), "the filter by topic");
         return page.getGroupsList();
     }
 

@@ -169,19 +169,14 @@ public final class QueueCalls {
     }
 
     private static QueueReset resetResult(io.taffrail.api.v1.QueueReset each) {
-        return each.hasSkippedCount()
-                ? new QueueReset(
-                        each.getPartition(),
-                        each.getPreviousOffset(),
-                        each.getOffset(),
-                        each.getDroppedCount(),
-                        each.getSkippedCount(),
-                        each.getSkippedCountExact())
-                : new QueueReset(
-                        each.getPartition(),
-                        each.getPreviousOffset(),
-                        each.getOffset(),
-                        each.getDroppedCount());
+        NodeVersion.require(each.hasSkippedCount(), "the number of records that the reset skips");
+        return new QueueReset(
+                each.getPartition(),
+                each.getPreviousOffset(),
+                each.getOffset(),
+                each.getDroppedCount(),
+                each.getSkippedCount(),
+                each.getSkippedCountExact());
     }
 
     public CompletableFuture<Void> delete(String queue) {

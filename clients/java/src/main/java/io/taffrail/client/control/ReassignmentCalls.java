@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
-import io.grpc.Status;
 import io.taffrail.api.v1.AcceptLossRequest;
 import io.taffrail.api.v1.AcceptLossResult;
 import io.taffrail.api.v1.AdminServiceGrpc;
@@ -126,17 +125,8 @@ public final class ReassignmentCalls {
                         what)
                 .thenApply(
                         answer -> {
-                            if (!answer.hasReplicationFactor()) { // older controllers ignore it
-                                throw new TaffrailException(
-                                        what
-                                                + ": the controllers run an older version that"
-                                                + " cannot do this; upgrade them first",
-                                        null,
-                                        Status.Code.UNIMPLEMENTED.name(),
-                                        Map.of(),
-                                        false,
-                                        null);
-                            }
+                            NodeVersion.require(
+                                    answer.hasReplicationFactor(), "the replication factor");
                             return plan(answer);
                         });
     }

@@ -129,7 +129,8 @@ final class DeadLetterTopic implements AutoCloseable {
         if (!(failure instanceof TaffrailException why)) {
             throw new CompletionException(failure);
         }
-        boolean waits = connection.channels().wasAnswered() || !connection.settings().waitForBroker();
+        boolean waits =
+                connection.channels().wasAnswered() || !connection.settings().waitForBroker();
         if (!why.retriable() || !waits) {
             throw why;
         }

@@ -8,8 +8,6 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class TokenExpiryTest {
     private static LogFailure badCredentials(String message) {
@@ -28,16 +26,6 @@ class TokenExpiryTest {
                                 badCredentials("too late")
                                         .with("token_expired_at", "2026-01-01T00:00:00Z")))
                 .isTrue();
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "the token expired at 2026-01-01T00:00:00Z",
-                "the token is refused: Expired JWT"
-            })
-    void clientKnowsTheMessagesOfReleasedNodes(String message) {
-        assertThat(isExpired(badCredentials(message))).isTrue();
     }
 
     @Test

@@ -75,6 +75,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
                     .addService(
                             ServerInterceptors.intercept(
                                     cluster.groups(), new CutFromCoordinator(misdeeds)))
+                    .intercept(new FakeClusterIdCheck(cluster))
                     .intercept(new Hanging(misdeeds))
                     .build()
                     .start();
