@@ -2,7 +2,6 @@
 package io.taffrail.kafka.cluster;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AdminServiceGrpc;
@@ -10,14 +9,9 @@ import io.taffrail.api.v1.DescribeAccessRequest;
 import io.taffrail.api.v1.DescribeAccessResponse;
 import io.taffrail.api.v1.DescribeCallerRequest;
 import io.taffrail.api.v1.DescribeCallerResponse;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
-import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
-import io.taffrail.model.cluster.FeatureLevel;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
@@ -71,31 +65,11 @@ public final class Access {
                         isAllowed ->
                                 isAllowed
                                         ? completedFuture(null)
-                                        : send(caller, AccessChange.add()));
+                                        : alter(caller, AccessChange.add()));
     }
 
     /** Makes a change of at most {@link #ITEMS_IN_A_CALL} items. */
     public static CompletableFuture<Void> alter(Caller caller, AccessChange change) {
-        if (!change.hasUsersOrAcls()) {
-            return send(caller, change);
-        }
-        // Older nodes would ignore these items.
-        return Topics.leaders(caller, List.of())
-                .thenCompose(
-                        cluster ->
-                                cluster.getFeatureLevel() >= FeatureLevel.USERS
-                                        ? send(caller, change)
-                                        : failedFuture(
-                                                new RefusedException(
-                                                        LogFailure.of(
-                                                                LogError.FEATURE_LEVEL_TOO_LOW,
-                                                                "users and ACLs need feature level %d: upgrade all nodes, and run 'taffrail cluster finalize'"
-                                                                        .formatted(
-                                                                                FeatureLevel
-                                                                                        .USERS)))));
-    }
-
-    private static CompletableFuture<Void> send(Caller caller, AccessChange change) {
         return caller.callPatiently(
                         AdminServiceGrpc.getAlterAccessMethod(), AccessTranslator.toProto(change))
                 .thenAccept(done -> {});

@@ -144,16 +144,13 @@ public final class ReadSlot {
         return opened == null ? OptionalInt.empty() : OptionalInt.of(opened.getLeaderEpoch());
     }
 
-    /**
-     * Takes the ends from a response. A leader of an earlier version names only the visible one.
-     */
+    /** Takes the ends from a response, if the leader knows them. */
     void noteEnds(FetchResponse response) {
         noteEnds(response.getLogStartOffset(), response.getHighWatermark());
-        stableOffset =
-                Math.max(
-                        stableOffset,
-                        response.hasEnds() ? response.getEnds().getStableOffset() : visibleEnd);
-        highWatermark = Math.max(highWatermark, response.getEnds().getHighWatermark());
+        if (response.hasEnds()) {
+            stableOffset = Math.max(stableOffset, response.getEnds().getStableOffset());
+            highWatermark = Math.max(highWatermark, response.getEnds().getHighWatermark());
+        }
     }
 
     /** Raises the ends, which never fall in one leader epoch. */

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.cluster;
 
-import static java.util.concurrent.CompletableFuture.failedFuture;
-
 import com.google.common.collect.Lists;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeTopicRequest;
@@ -18,7 +16,6 @@ import io.taffrail.api.v1.ReassignmentStatus;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
-import io.taffrail.model.cluster.TopicEntry;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,11 +23,6 @@ import java.util.concurrent.CompletableFuture;
 public final class Topics {
     /** Limit of WatchTopics and of a page. */
     private static final int NAMES_IN_A_CALL = 5_000;
-
-    /**
-     * Topic for a broker of an earlier version, which needs one. It need not exist, or be allowed.
-     */
-    private static final String ANY_TOPIC = TopicEntry.GROUPS;
 
     private static final int LEADER_LOOKS = 40;
     private static final int LOOK_MS = 50;
@@ -50,16 +42,11 @@ public final class Topics {
                 ListTopicsResponse::getNextPageToken);
     }
 
-    /** Returns the cluster's id, and the leaders of topics. May also name an internal topic. */
+    /** Returns the cluster's id, and the leaders of topics. */
     public static CompletableFuture<WatchTopicsResponse> leaders(
             Caller caller, List<String> names) {
         if (names.isEmpty()) {
-            return watch(caller, names)
-                    .exceptionallyCompose(
-                            thrown ->
-                                    Failures.of(thrown).isInvalidArgument()
-                                            ? watch(caller, List.of(ANY_TOPIC))
-                                            : failedFuture(thrown));
+            return watch(caller, names);
         }
         CompletableFuture<WatchTopicsResponse.Builder> all =
                 CompletableFuture.completedFuture(WatchTopicsResponse.newBuilder());

@@ -45,10 +45,7 @@ final class BrokerConfigs {
 
     private BrokerConfigs() {}
 
-    /**
-     * Leaves out the defaults if the caller may not describe the cluster, or the broker has an
-     * earlier version.
-     */
+    /** Leaves out the defaults if the caller may not describe the cluster. */
     static CompletableFuture<List<TopicConfigs.Shown>> describe(Call call, String brokerId) {
         return call.caller()
                 .call(

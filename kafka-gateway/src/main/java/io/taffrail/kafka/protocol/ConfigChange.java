@@ -10,19 +10,16 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.AlterTopicConfigResponse;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.kafka.cluster.Caller;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.TopicSetting;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
@@ -50,15 +47,10 @@ final class ConfigChange {
         void apply(ConfigChange change, TopicDescription before) throws RefusedException;
     }
 
-    private final int featureLevel;
     private final Map<String, String> values = new HashMap<>();
     private final Set<String> removed = new HashSet<>();
     private String askedMessageBytes = "";
     private TopicDescription present = TopicDescription.getDefaultInstance(); // of a new topic
-
-    ConfigChange(WatchTopicsResponse cluster) {
-        this.featureLevel = Math.max(FeatureLevel.MIN, cluster.getFeatureLevel());
-    }
 
     /** Changes the settings of a resource, and completes with the failure if there is one. */
     static CompletableFuture<Optional<LogFailure>> alter(
@@ -71,18 +63,8 @@ final class ConfigChange {
                                     .failure()));
         }
         Caller caller = call.caller();
-        return Topics.leaders(caller, List.of())
-                .thenApply(ConfigChange::new)
-                .thenCompose(
-                        change ->
-                                Topics.describe(caller, name)
-                                        .thenCompose(
-                                                before ->
-                                                        change.alter(
-                                                                caller,
-                                                                before,
-                                                                validateOnly,
-                                                                edit)))
+        return Topics.describe(caller, name)
+                .thenCompose(before -> new ConfigChange().alter(caller, before, validateOnly, edit))
                 .handle((done, thrown) -> Optional.ofNullable(thrown).map(Failures::of));
     }
 
@@ -173,7 +155,7 @@ final class ConfigChange {
             setInert(inert.get(), value);
         } else if (name.equals(TopicConfigs.TIMESTAMP_TYPE)) {
             values.put(ownName(name), TIMESTAMPS.getOrDefault(value, value));
-        } else if (isKnown(name) || !isDefault(name, value)) {
+        } else {
             values.put(name, value);
         }
         if (name.equals(MESSAGE_BYTES)) {
@@ -184,22 +166,12 @@ final class ConfigChange {
         }
     }
 
-    /**
-     * Returns whether a value is the default here or in Kafka, so that a cluster without the
-     * setting can omit it.
-     */
-    private static boolean isDefault(String name, String value) {
-        TopicSetting setting = TopicSetting.named(name).orElseThrow();
-        return value.equals(setting.builtIn())
-                || (setting == TopicSetting.LOCAL_RETENTION_MS && value.equals("-2"));
-    }
-
     private void setInert(InertSetting setting, String value) throws RefusedException {
         setting.check(value);
         String own = ownName(setting.name());
         // The cluster checks that the topic keeps this promise.
         boolean promises = setting.name().startsWith("flush.") && !value.equals(InertSetting.NEVER);
-        if (promises || (isKnown(own) && value.length() <= InertSettings.MAX_VALUE_CHARS)) {
+        if (promises || value.length() <= InertSettings.MAX_VALUE_CHARS) {
             values.put(own, value);
         }
     }
@@ -210,16 +182,10 @@ final class ConfigChange {
     }
 
     void remove(String name) throws RefusedException {
-        if (isKnown(ownName(name))) {
-            removed.add(ownName(name));
-        }
-        if (name.equals(MESSAGE_BYTES) && isKnown(TopicConfigs.ASKED_MESSAGE_BYTES)) {
+        removed.add(ownName(name));
+        if (name.equals(MESSAGE_BYTES)) {
             removed.add(TopicConfigs.ASKED_MESSAGE_BYTES);
         }
-    }
-
-    private boolean isKnown(String own) {
-        return featureLevel >= FeatureLevel.ofSetting(own);
     }
 
     private static String ownName(String name) throws RefusedException {

@@ -114,7 +114,7 @@ final class CreateTopicsHandler {
         if (topic.replicationFactor() < 1 && topic.replicationFactor() != DEFAULT) {
             return refusal(Errors.INVALID_REPLICATION_FACTOR, "a topic needs at least one replica");
         }
-        ConfigChange settings = new ConfigChange(cluster);
+        ConfigChange settings = new ConfigChange();
         try {
             for (CreatableTopicConfig config : topic.configs()) {
                 settings.set(config.name(), config.value());

@@ -56,9 +56,6 @@ final class KafkaWriters {
                         case "group_ids" -> Errors.INVALID_GROUP_ID;
                         default -> Errors.INVALID_REQUEST;
                     };
-            // Clients retry most other errors forever.
-            case FEATURE_LEVEL_TOO_LOW, NODE_TOO_OLD ->
-                    Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
             default ->
                     Failures.passes(failure)
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS

@@ -121,9 +121,6 @@ final class OffsetCommitHandler {
         if (failure.error() == LogError.BAD_CREDENTIALS) {
             return refuseToken(call).code();
         }
-        if (failure.field().orElse("").endsWith("position.offset")) {
-            return Errors.OFFSET_OUT_OF_RANGE.code(); // a negative one, below feature level 4
-        }
         return switch (failure.error()) {
             case GROUP_NOT_EMPTY -> Errors.UNKNOWN_MEMBER_ID.code();
             case STALE_EPOCH ->

@@ -33,7 +33,6 @@ record Outcome(Errors error, String message) {
                 switch (failure.error()) {
                     case INVALID_ARGUMENT -> Errors.INVALID_REQUEST;
                     case TOO_MANY_RULES -> Errors.POLICY_VIOLATION;
-                    case FEATURE_LEVEL_TOO_LOW -> Errors.UNSUPPORTED_VERSION;
                     default -> KafkaErrors.ofCluster(failure);
                 };
         return new Outcome(error, failure.message());

@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
-import io.taffrail.api.v1.AdminServiceGrpc;
-import io.taffrail.api.v1.DescribeCallerRequest;
 import io.taffrail.api.v1.SignInRequest;
 import io.taffrail.api.v1.SignInResponse;
 import io.taffrail.kafka.cluster.Failures;
@@ -34,6 +32,10 @@ final class SaslAuthenticateHandler {
      * are answered.
      */
     private static final long MARGIN_MS = 2_000;
+
+    private static final String NO_TOKENS = "the cluster does not check tokens";
+    private static final String NO_USERS =
+            "the broker has no users with passwords, because it has no TLS";
 
     private SaslAuthenticateHandler() {}
 
@@ -63,11 +65,6 @@ final class SaslAuthenticateHandler {
     private static CompletableFuture<SaslAuthenticateResponseData> relay(
             Call call, SignIn signIn, SignInRequest request) {
         return signIn.send(request)
-                .exceptionallyCompose(
-                        thrown ->
-                                Failures.of(thrown).error() == LogError.NODE_TOO_OLD
-                                        ? withoutSignIn(call, request)
-                                        : failedFuture(thrown))
                 .thenApply(
                         answer ->
                                 (request.hasScramStart()
@@ -77,6 +74,11 @@ final class SaslAuthenticateHandler {
                 .exceptionallyCompose(
                         thrown -> {
                             LogFailure failure = Failures.of(thrown);
+                            if (failure.error() == LogError.NODE_TOO_OLD) {
+                                // A broker without a certificate does not offer SignIn.
+                                return completedFuture(
+                                        refuse(call, request.hasToken() ? NO_TOKENS : NO_USERS));
+                            }
                             if (failure.error() == LogError.OVERLOADED) {
                                 call.session.onFailedSignIn();
                             }
@@ -86,28 +88,6 @@ final class SaslAuthenticateHandler {
                                     ? failedFuture(thrown)
                                     : completedFuture(refuse(call, failure.message()));
                         });
-    }
-
-    /** Asks a broker of 1.0.0, or one without a certificate. */
-    private static CompletableFuture<SignInResponse> withoutSignIn(
-            Call call, SignInRequest request) {
-        if (!request.hasToken()) {
-            return failedFuture(
-                    new RefusedException(
-                            LogFailure.of(
-                                    LogError.BAD_CREDENTIALS,
-                                    "the broker has no users with passwords, because it is too old or has no TLS")));
-        }
-        return call.caller()
-                .withToken(request.getToken(), "")
-                .call(
-                        AdminServiceGrpc.getDescribeCallerMethod(),
-                        DescribeCallerRequest.getDefaultInstance())
-                .thenApply(
-                        own ->
-                                SignInResponse.newBuilder()
-                                        .setPrincipal(own.getPrincipal())
-                                        .build());
     }
 
     private static SaslAuthenticateResponseData challenge(Call call, SignIn signIn) {
@@ -124,7 +104,7 @@ final class SaslAuthenticateHandler {
             Call call, SignInRequest request, SignInResponse answer) {
         String before = call.caller().principal();
         if (answer.getPrincipal().isEmpty()) {
-            return refuse(call, "the cluster does not check tokens");
+            return refuse(call, NO_TOKENS);
         }
         if (!before.isEmpty() && !before.equals(answer.getPrincipal())) {
             return refuse(call, "a connection cannot change its principal");

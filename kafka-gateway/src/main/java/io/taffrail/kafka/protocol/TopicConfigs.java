@@ -56,17 +56,6 @@ final class TopicConfigs {
                 shown.add(show(entry, topic));
             }
         }
-        for (TopicSetting setting : TopicSetting.values()) {
-            if (entry(topic, setting.key()).isEmpty()) { // the broker has an earlier version
-                shown.add(
-                        new Shown(
-                                setting.key(),
-                                setting.builtIn(),
-                                true,
-                                BUILT_IN,
-                                setting.documentation()));
-            }
-        }
         for (InertSetting setting : InertSetting.ALL) {
             Optional<String> own =
                     entry(topic, InertSettings.PREFIX + setting.name()).map(ConfigEntry::getValue);

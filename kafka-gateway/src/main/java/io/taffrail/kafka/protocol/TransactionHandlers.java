@@ -15,7 +15,6 @@ import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
-import io.taffrail.model.RefusedException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -101,15 +100,6 @@ final class TransactionHandlers {
                                         : ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE))
                         .build();
         return (hasId ? open(open, call) : takeName(open, call))
-                .thenCompose(
-                        opened ->
-                                opened.getStaged()
-                                        ? completedFuture(opened)
-                                        : CompletableFuture.<OpenWriterResponse>failedFuture(
-                                                new RefusedException(
-                                                        LogFailure.of(
-                                                                LogError.NODE_TOO_OLD,
-                                                                "transactions need brokers of version 1.1"))))
                 .handle(
                         (opened, thrown) ->
                                 thrown == null

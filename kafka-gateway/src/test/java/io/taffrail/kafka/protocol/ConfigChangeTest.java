@@ -3,11 +3,9 @@ package io.taffrail.kafka.protocol;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -24,11 +22,9 @@ class ConfigChangeTest {
                     "local.retention.bytes",
                     "-2");
 
-    private static CompletableFuture<Map<String, String>> sent(
-            int featureLevel, Map<String, String> settings) throws RefusedException {
-        ConfigChange change =
-                new ConfigChange(
-                        WatchTopicsResponse.newBuilder().setFeatureLevel(featureLevel).build());
+    private static CompletableFuture<Map<String, String>> sent(Map<String, String> settings)
+            throws RefusedException {
+        ConfigChange change = new ConfigChange();
         for (var setting : settings.entrySet()) {
             change.set(setting.getKey(), setting.getValue());
         }
@@ -37,34 +33,19 @@ class ConfigChangeTest {
 
     @Test
     void passesOnTheSettingsOfTiers() throws RefusedException {
-        assertThat(sent(FeatureLevel.TIERS, KAFKAS_DEFAULTS).join()).isEqualTo(KAFKAS_DEFAULTS);
-    }
-
-    @Test
-    void omitsKafkasDefaultsForAClusterWithoutTiers() throws RefusedException {
-        assertThat(sent(FeatureLevel.TIERS - 1, KAFKAS_DEFAULTS).join()).isEmpty();
-        assertThat(sent(FeatureLevel.TIERS - 1, Map.of("remote.storage.enable", "true")).join())
-                .containsKey("remote.storage.enable");
+        assertThat(sent(KAFKAS_DEFAULTS).join()).isEqualTo(KAFKAS_DEFAULTS);
     }
 
     @Test
     void refusesToPauseTheUploadsOfATieredTopic() throws RefusedException {
-        assertThat(sent(FeatureLevel.TIERS, Map.of("remote.log.copy.disable", "true")))
-                .isCompleted();
-        assertThat(
-                        sent(
-                                FeatureLevel.TIERS,
-                                Map.of(
-                                        "remote.log.copy.disable",
-                                        "true",
-                                        "remote.storage.enable",
-                                        "true")))
+        assertThat(sent(Map.of("remote.log.copy.disable", "true"))).isCompleted();
+        assertThat(sent(Map.of("remote.log.copy.disable", "true", "remote.storage.enable", "true")))
                 .isCompletedExceptionally();
     }
 
     /** Returns the values of max.message.bytes that a broker gets if it refuses the first. */
     private static List<String> attemptsAfter(LogFailure refusal) throws RefusedException {
-        ConfigChange change = new ConfigChange(WatchTopicsResponse.getDefaultInstance());
+        ConfigChange change = new ConfigChange();
         change.set("max.message.bytes", "9000000");
         List<String> attempts = new ArrayList<>();
         var unused =
