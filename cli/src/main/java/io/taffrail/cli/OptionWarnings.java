@@ -10,7 +10,7 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /**
  * Finder of options that a command accepts, but that do not do what they say. They are no errors,
- * because released versions accept them. New options refuse such uses in their command.
+ * because scripts that work may contain them. New options refuse such uses in their command.
  */
 final class OptionWarnings {
     private static final String WITHOUT_CLUSTER =

@@ -12,8 +12,8 @@ final class PathOption {
 
     /**
      * Reads a path. A leading {@code ~} is the home directory. Shells replace it in {@code --data
-     * ~/x} but not in {@code --data=~/x}. If a file or directory is really named so, it is used,
-     * because earlier versions created such directories.
+     * ~/x} but not in {@code --data=~/x}. If a file or directory is really named so, it is used.
+     * Stored data: format 1 created such directories.
      */
     static Path read(String text) {
         if ((text.equals("~") || text.startsWith("~/")) && !Files.exists(Path.of(text))) {

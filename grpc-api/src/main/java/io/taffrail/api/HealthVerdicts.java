@@ -12,10 +12,7 @@ import io.taffrail.api.v1.QuorumPeer;
 import io.taffrail.api.v1.SharedNodeId;
 import java.util.List;
 
-/**
- * Decision whether a cluster is healthy. Brokers make it, and clients do for brokers of earlier
- * versions.
- */
+/** Decision whether a cluster is healthy. */
 public final class HealthVerdicts {
     public static final HealthProblem NO_CONTROLLER =
             HealthKind.NO_ACTIVE_CONTROLLER.problem(

@@ -77,10 +77,10 @@ final class TopicEntryTranslator {
     }
 
     /**
-     * Reads a partition. Earlier versions did not store an unclean epoch, and let a replica
-     * truncate everything that a later leader lacked. That cannot be checked now. Therefore the
-     * newest epoch in such metadata counts as unclean: entries of earlier epochs then block no
-     * replica, and later entries are protected.
+     * Reads a partition. Stored data: format 1 has no unclean epoch, and let a replica truncate
+     * everything that a later leader lacked. That cannot be checked now. Therefore the newest epoch
+     * in such metadata counts as unclean: entries of earlier epochs then block no replica, and
+     * later entries are protected.
      */
     static PartitionEntry toModel(PartitionState proto) {
         return new PartitionEntry(

@@ -205,14 +205,11 @@ public enum LogError {
 
     /** The request breaks a rule of the API, and the message names the field. Fix the client. */
     INVALID_ARGUMENT(CanonicalCode.INVALID_ARGUMENT, NOT_WRITTEN, false),
-    /**
-     * A broker, controller or data directory does not exist. Clients get this only from older
-     * nodes, which give no reason.
-     */
+    /** A broker, controller or data directory does not exist. Only nodes get this. */
     NOT_FOUND(CanonicalCode.NOT_FOUND, NOT_WRITTEN, false),
     /**
-     * The state of the cluster does not allow the change. The message says what to do first.
-     * Clients get this only from older nodes, which give no reason.
+     * The state of the cluster does not allow the change. The message says what to do first. Only
+     * nodes get this.
      */
     FAILED_PRECONDITION(CanonicalCode.FAILED_PRECONDITION, NOT_WRITTEN, false),
 

@@ -134,8 +134,7 @@ final class CompactableLog {
         changes.runInUpkeep(
                 () -> {
                     requireGeneration(generation);
-                    claims.noteCompaction(
-                            endOffset, ages, log.config().compactionPolicy().storesTombstoneAges());
+                    claims.noteCompaction(endOffset, ages);
                     segments.deleteMergedSnapshots(
                             Math.min(endOffset, groupCommit.durableEndOffset()));
                 });

@@ -9,12 +9,10 @@ import java.time.Duration;
  * @param minDirtyRatio share of the closed bytes that must be new for a pass to be due, from 0 to 1
  * @param maxLag time after its append in which a record of a closed segment is compacted in any
  *     case
- * @param storesTombstoneAges whether the checkpoint holds the ages of tombstones. Otherwise they
- *     count from each opening
  */
-public record CompactionPolicy(double minDirtyRatio, Duration maxLag, boolean storesTombstoneAges) {
+public record CompactionPolicy(double minDirtyRatio, Duration maxLag) {
     /** Policy with which each pass takes all closed segments, whatever that costs. */
-    public static final CompactionPolicy EAGER = new CompactionPolicy(0, Duration.ZERO, true);
+    public static final CompactionPolicy EAGER = new CompactionPolicy(0, Duration.ZERO);
 
     public CompactionPolicy {
         if (!(minDirtyRatio >= 0 && minDirtyRatio <= 1) || maxLag.isNegative()) {

@@ -38,7 +38,6 @@ final class LogClaims {
     private volatile long compactedEndOffset;
 
     private volatile TombstoneAges tombstoneAges;
-    private volatile boolean storesAges = true;
     private volatile Checkpoint stored;
 
     LogClaims(
@@ -156,12 +155,10 @@ final class LogClaims {
 
     /**
      * Raises the offset up to which the log was compacted, and sets the ages of the tombstones
-     * below it. Durable when it returns, the ages only with {@code store}.
+     * below it. Durable when it returns.
      */
-    synchronized void noteCompaction(long offset, TombstoneAges ages, boolean store)
-            throws IOException {
+    synchronized void noteCompaction(long offset, TombstoneAges ages) throws IOException {
         tombstoneAges = ages;
-        storesAges = store;
         compactedEndOffset = Math.max(compactedEndOffset, Math.min(offset, highWatermark));
         write();
     }
@@ -281,7 +278,7 @@ final class LogClaims {
                 tombstoneHorizon,
                 compactedEndOffset,
                 newJournalKey,
-                storesAges ? tombstoneAges : TombstoneAges.UNKNOWN);
+                tombstoneAges);
     }
 
     /**

@@ -49,7 +49,7 @@ record RecoveredDirectory(
                         config.timestampType(),
                         config.indexIntervalBytes(),
                         environment.producers().max(),
-                        environment.producers()::keepsAbortsOnDisk,
+                        environment.producers().keepsAbortsOnDisk(),
                         environment.reserve().room(/* freesSpace= */ false));
         JournalState journal =
                 environment.journal().isPresent()

@@ -102,7 +102,7 @@ final class TransactionCheck {
         String remedy =
                 producers.keepsAbortsOnDisk()
                         ? "open ones end. Use fewer writers"
-                        : "retention or compaction removes aborted ones. Trim the topic, finalize the upgrade";
+                        : "retention or compaction removes aborted ones. Trim the topic";
         return Optional.of(
                 LogFailure.of(
                         LogError.OVERLOADED,

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -161,7 +160,7 @@ class ProducerLimitTest {
 
     @Test
     void writersThatAbortedGiveWayAtOnce() throws IOException {
-        ProducerLimit onDisk = new ProducerLimit(100, () -> true);
+        ProducerLimit onDisk = new ProducerLimit(100, true);
         PartitionLog log = open("a", onDisk);
         flood(log, 1, 10);
         for (int n = 1; n <= 200; n++) {
@@ -190,14 +189,15 @@ class ProducerLimitTest {
 
     @Test
     void abortsCountAsUseOnlyWhileTheyMustStayInMemory() throws IOException {
-        AtomicBoolean onDisk = new AtomicBoolean();
-        ProducerLimit shared = new ProducerLimit(100, onDisk::get);
+        ProducerLimit shared = new ProducerLimit(100);
         PartitionLog log = open("a", shared);
         for (int n = 1; n <= 80; n++) {
             abort(log, WriterIds.of(1, 0, n));
         }
         assertThat(shared.transactionUse()).isEqualTo(1);
-        onDisk.set(true);
+        log.close();
+        shared = new ProducerLimit(100, true);
+        log = open("a", shared);
         assertThat(shared.transactionUse()).isZero();
 
         long writer = WriterIds.of(1, 0, 81);
@@ -215,7 +215,7 @@ class ProducerLimitTest {
 
     @Test
     void manyLogsShareTheMemoryForAborts() throws IOException {
-        ProducerLimit shared = new ProducerLimit(100, () -> true);
+        ProducerLimit shared = new ProducerLimit(100, true);
         for (int name = 0; name < 12; name++) {
             open("log" + name, shared);
         }
@@ -231,7 +231,7 @@ class ProducerLimitTest {
 
     @Test
     void writersThatAbortedTakeNoRoomAfterARestart() throws IOException {
-        ProducerLimit onDisk = new ProducerLimit(100, () -> true);
+        ProducerLimit onDisk = new ProducerLimit(100, true);
         PartitionLog log = open("a", onDisk);
         abort(log, WriterIds.of(1, 0, 1));
         log.close();

@@ -2,7 +2,6 @@
 package io.taffrail.broker.admin;
 
 import io.grpc.Deadline;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AcceptLosses;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.v1.AcceptLossRequest;
@@ -10,9 +9,7 @@ import io.taffrail.api.v1.AcceptLossResponse;
 import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
-import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
@@ -66,11 +63,7 @@ final class AcceptLossMethod {
 
     /** Returns the partitions without a leader last, because they may be refused in each call. */
     private static List<PartitionLoss> select(AcceptLossRequest request, MetadataImage image) {
-        Optional<LogFailure> tooLow =
-                LowFeatureLevel.refusal(image, FeatureLevel.LOSSES, "decisions on losses");
-        if (tooLow.isPresent()) {
-            throw StatusTranslator.toException(tooLow.get());
-        }
+        NoMetadata.refuse(image);
         BitSet numbers = new BitSet();
         if (!request.getAllTopics()) {
             TopicImage topic =

@@ -15,7 +15,6 @@ import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.security.SecurityConfig;
@@ -31,7 +30,6 @@ import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.access.Rights;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.Optional;
@@ -61,14 +59,6 @@ final class AccessMethods {
     CompletableFuture<AlterAccessResponse> alter(AlterAccessRequest request) {
         AccessChange change = valid("request", () -> checked(AccessTranslator.toModel(request)));
         InvalidArgument.unlessWithin(1, change.size(), MAX_ITEMS, "request");
-        if (change.hasUsersOrAcls()) { // an older controller would leave them out
-            Optional<LogFailure> refusal =
-                    LowFeatureLevel.refusal(
-                            view.image(), FeatureLevel.USERS, "users and Kafka's ACLs");
-            if (refusal.isPresent()) {
-                throw StatusTranslator.toException(refusal.get());
-            }
-        }
         AlterAccessRequest.Builder complete =
                 withSecrets(change).toBuilder().setValidateOnly(request.getValidateOnly());
         AdministerRequest wish = AdministerRequest.newBuilder().setAlterAccess(complete).build();

@@ -162,7 +162,7 @@ final class ClusterQueries {
                 .setOutOfSyncReplicaCount(outOfSync.getOrDefault(broker.brokerId(), 0))
                 .setSafeToRemove(obstacle.isEmpty())
                 .setRemovalObstacle(obstacle)
-                .setDiskProblem(directories.problem(broker, view.image()).orElse(""))
+                .setDiskProblem(directories.problem(broker).orElse(""))
                 .build();
     }
 

@@ -53,7 +53,7 @@ public final class ClusterVerdict {
             cluster.addBrokers(
                     BrokerDescriptions.summary(broker).toBuilder()
                             .setOutOfSyncReplicaCount(outOfSync.getOrDefault(broker.brokerId(), 0))
-                            .setDiskProblem(DiskProblem.recorded(broker, image).orElse("")));
+                            .setDiskProblem(DiskProblem.recorded(broker).orElse("")));
         }
         return of(image, cluster.build(), quorum, List.of());
     }

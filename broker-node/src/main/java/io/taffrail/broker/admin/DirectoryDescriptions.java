@@ -5,7 +5,6 @@ import io.taffrail.api.v1.DirectoryDescription;
 import io.taffrail.api.v1.DirectoryState;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
-import io.taffrail.model.cluster.MetadataImage;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,10 +36,10 @@ final class DirectoryDescriptions {
     }
 
     /** Returns what is wrong with a broker's disk, as far as this broker knows. */
-    Optional<String> problem(BrokerEntry broker, MetadataImage image) {
+    Optional<String> problem(BrokerEntry broker) {
         Optional<String> own =
                 broker.brokerId() == nodeId ? DiskProblem.found(report) : Optional.empty();
-        return own.or(() -> DiskProblem.recorded(broker, image));
+        return own.or(() -> DiskProblem.recorded(broker));
     }
 
     private Map<DirectoryId, DirectoryReport.Directory> reported() {

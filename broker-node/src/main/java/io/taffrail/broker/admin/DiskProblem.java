@@ -2,8 +2,6 @@
 package io.taffrail.broker.admin;
 
 import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.FeatureLevel;
-import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
 import java.util.Optional;
 
@@ -15,10 +13,6 @@ public final class DiskProblem {
     private static final String FAILED =
             "the data directory is offline because its disk failed. Check the disk and restart the"
                     + " node, which then verifies its logs";
-    private static final String BEFORE_FINALIZING =
-            ". The node and the active controller must run this version or a later one. If the"
-                    + " directory still stays offline, run 'taffrail cluster finalize' and restart"
-                    + " the node again";
 
     private DiskProblem() {}
 
@@ -33,13 +27,9 @@ public final class DiskProblem {
     }
 
     /** Returns the problem that the metadata records for a broker. */
-    public static Optional<String> recorded(BrokerEntry broker, MetadataImage image) {
-        if (broker.directories().stream().noneMatch(BrokerEntry.Directory::offline)) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                image.featureLevel() < FeatureLevel.DIRECTORY_RETURN
-                        ? FAILED + BEFORE_FINALIZING
-                        : FAILED);
+    public static Optional<String> recorded(BrokerEntry broker) {
+        return broker.directories().stream().anyMatch(BrokerEntry.Directory::offline)
+                ? Optional.of(FAILED)
+                : Optional.empty();
     }
 }

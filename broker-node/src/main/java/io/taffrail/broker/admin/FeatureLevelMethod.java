@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
@@ -12,14 +11,12 @@ import io.taffrail.api.v1.FinalizeFeatureLevelResponse;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.metadata.NoMetadata;
-import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 
 /**
  * Method of AdminService that raises the cluster's feature level. The active controller decides.
@@ -40,23 +37,8 @@ final class FeatureLevelMethod {
                 .administer(
                         AdministerRequest.newBuilder().setFinalizeFeatureLevel(request).build(),
                         CallDeadline.remaining(AT_MOST))
-                .exceptionally(
-                        thrown -> {
-                            throw new CompletionException(explained(thrown));
-                        })
                 .thenApply(this::response)
                 .thenApply(this::requireComplete);
-    }
-
-    /**
-     * Returns a useful error if the active controller runs older software. It finds no change in
-     * the request, and answers that the request is invalid.
-     */
-    private Throwable explained(Throwable thrown) {
-        Throwable cause = Futures.causeOf(thrown);
-        return Status.fromThrowable(cause).getCode() == Status.Code.INVALID_ARGUMENT
-                ? controllerTooOld()
-                : cause;
     }
 
     /** Refuses the success of an older controller, which knows no level above its own. */

@@ -8,7 +8,6 @@ import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.api.v1.LossCause;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,7 +35,7 @@ final class LossVerdict {
                 loss -> byCause.computeIfAbsent(loss.cause(), any -> new ArrayList<>()).add(loss));
         HealthVerdict.Builder verdict = HealthVerdict.newBuilder();
         for (List<PartitionLoss> alike : byCause.values()) {
-            HealthProblem text = describe(alike, cluster.getFeatureLevel());
+            HealthProblem text = describe(alike);
             if (alike.get(0).needsOperator()) {
                 verdict.addProblems(text);
             } else {
@@ -65,15 +64,12 @@ final class LossVerdict {
         return changed.build();
     }
 
-    private static HealthProblem describe(List<PartitionLoss> alike, int featureLevel) {
+    private static HealthProblem describe(List<PartitionLoss> alike) {
         LossCause cause = alike.get(0).cause();
         String topic = alike.get(0).topic();
         String command =
-                "%s'taffrail cluster accept-loss %s'"
+                "'taffrail cluster accept-loss %s'"
                         .formatted(
-                                featureLevel < FeatureLevel.LOSSES
-                                        ? "'taffrail cluster finalize' and "
-                                        : "",
                                 alike.stream().allMatch(loss -> loss.topic().equals(topic))
                                         ? "--topic " + topic
                                         : "--all");

@@ -21,12 +21,11 @@ import io.taffrail.api.v1.RestoreClusterResponse;
 import io.taffrail.broker.connection.InvalidArgument;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
@@ -97,7 +96,7 @@ final class RecoveryPointMethods {
     }
 
     CompletableFuture<CreateRecoveryPointResponse> create(CreateRecoveryPointRequest request) {
-        requireLevel();
+        NoMetadata.refuse(view.image());
         if (request.getValidateOnly()) {
             return admission
                     .admit(true, request.getNewStore(), CallDeadline.remaining(COMMAND_AT_MOST))
@@ -117,17 +116,9 @@ final class RecoveryPointMethods {
                                         .build());
     }
 
-    private void requireLevel() {
-        LowFeatureLevel.refusal(view.image(), FeatureLevel.BACKUPS, "backups")
-                .ifPresent(
-                        refusal -> {
-                            throw StatusTranslator.toException(refusal);
-                        });
-    }
-
     CompletableFuture<RestoreClusterResponse> restore(RestoreClusterRequest request) {
         check(request);
-        requireLevel();
+        NoMetadata.refuse(view.image());
         if (!isRestoring.compareAndSet(false, true)) {
             throw StatusTranslator.toException(
                     LogFailure.of(LogError.OVERLOADED, "this broker is busy with another restore"));

@@ -14,13 +14,12 @@ import io.taffrail.api.v1.RestoreTopicResponse;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.tier.UploadProgress;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -88,11 +87,7 @@ final class RestoreMethod {
                         .build();
         Optional<TierId> asked = TopicChangeChecks.check(request);
         MetadataImage image = view.image();
-        LowFeatureLevel.refusal(image, FeatureLevel.TIERS, "tiered topics")
-                .ifPresent(
-                        refusal -> {
-                            throw StatusTranslator.toException(refusal);
-                        });
+        NoMetadata.refuse(image);
         StoreAdmission.refuseInRehearsal(image);
         long deadlineNanos = access.clock().nanoTime() + CallDeadline.remaining(AT_MOST).toNanos();
         Optional<TopicImage> present = image.topic(request.getTopic());

@@ -10,10 +10,7 @@ import java.util.concurrent.CompletableFuture;
 /** Source of the state of any broker's files. Thread-safe. */
 @FunctionalInterface
 public interface StorageReports {
-    /**
-     * Asks a broker. Completes with empty if it does not answer within a second, or has an older
-     * version.
-     */
+    /** Asks a broker. Completes with empty if it does not answer within a second. */
     CompletableFuture<Optional<DescribeStorageResponse>> ask(
             BrokerEntry broker, DescribeStorageRequest request);
 }

@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.metadata.LowFeatureLevel;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
@@ -73,16 +70,6 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
     }
 
     private void requireSpared(TierId tierId, TopicTier place) throws StoreException {
-        if (tierId.equals(place.former().get(0).tierId())) {
-            LowFeatureLevel.refusal(
-                            image,
-                            FeatureLevel.UNDELETE,
-                            "restores within a day of the topic's deletion")
-                    .ifPresent(
-                            refusal -> {
-                                throw StatusTranslator.toException(refusal);
-                            });
-        }
         Optional<TierDeletion.State> state = deletionOf(tierId);
         if (state.equals(Optional.of(TierDeletion.State.DELETING))) {
             throw StoreAdmission.refusal(

@@ -3,11 +3,8 @@ package io.taffrail.broker.backup;
 
 import io.taffrail.api.internal.v1.BackupObjectName;
 import io.taffrail.api.internal.v1.TakePointRequest;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.tier.TierEnvironment;
 import io.taffrail.broker.tier.Trouble;
-import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
@@ -111,11 +108,7 @@ final class BackupRunner {
             return Optional.of(
                     "a restore is in progress. Wait for it, or exclude its topics with backup.enable=false");
         }
-        if (!hasContents(image)) {
-            return Optional.of("the cluster has no topics");
-        }
-        return LowFeatureLevel.refusal(image, FeatureLevel.BACKUPS, "backups")
-                .map(LogFailure::message);
+        return hasContents(image) ? Optional.empty() : Optional.of("the cluster has no topics");
     }
 
     /** Begins an attempt if one is due. */

@@ -2,10 +2,8 @@
 package io.taffrail.broker.config;
 
 import io.taffrail.model.cluster.Endpoint;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.config.KafkaListener;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Settings with which a broker serves Kafka's protocol.
@@ -29,19 +27,5 @@ public record KafkaConfig(List<KafkaListener> listeners, boolean createsTopics) 
                                         each.advertised(),
                                         each.name()))
                 .toList();
-    }
-
-    /** Returns why the broker cannot run in a cluster with this feature level. */
-    public Optional<String> obstacleAt(int featureLevel) {
-        boolean hasNames = listeners.stream().anyMatch(each -> !each.name().isEmpty());
-        int needed = hasNames ? FeatureLevel.KAFKA_LISTENERS : FeatureLevel.KAFKA_ENDPOINTS;
-        return featureLevel >= needed
-                ? Optional.empty()
-                : Optional.of(
-                        "%s needs feature level %d, but the cluster has %d: remove the setting, upgrade all nodes, and run 'taffrail cluster finalize' first"
-                                .formatted(
-                                        hasNames ? "kafka.listeners" : "kafka.listen",
-                                        needed,
-                                        featureLevel));
     }
 }

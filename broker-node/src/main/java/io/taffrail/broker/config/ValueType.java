@@ -156,8 +156,8 @@ record ValueType<T>(String allowed, Function<String, T> parser) {
     /**
      * Reads a path. A leading {@code ~/} means the home folder, because no shell expands it in a
      * configuration file or in the environment of a systemd unit. If the path exists under its
-     * literal name, in a folder named {@code ~}, it is used as it is: earlier versions created such
-     * folders, so the node's data is there.
+     * literal name, in a folder named {@code ~}, it is used as it is. Stored data: format 1 created
+     * such folders, so the node's data is there.
      */
     static Path path(String text, Path workingFolder) {
         Path literal = Path.of(require(text, value -> !value.isBlank()));

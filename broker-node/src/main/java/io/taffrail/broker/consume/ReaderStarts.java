@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.consume;
 
-import io.grpc.Status;
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Anchor;
@@ -20,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.IntFunction;
@@ -97,13 +95,7 @@ final class ReaderStarts {
 
     private CompletableFuture<Map<Integer, LogPosition>> findLastRecords(
             Map<Integer, LogPosition> ends) {
-        return askUnplaced(each -> recordsBefore(ends.get(each)))
-                .exceptionallyCompose(
-                        thrown ->
-                                Status.fromThrowable(thrown).getCode()
-                                                == Status.Code.INVALID_ARGUMENT
-                                        ? findLastOffsets(ends)
-                                        : CompletableFuture.failedFuture(thrown));
+        return askUnplaced(each -> recordsBefore(ends.get(each)));
     }
 
     private OffsetQuery.Builder recordsBefore(LogPosition end) {
@@ -112,21 +104,6 @@ final class ReaderStarts {
                         RecordsBefore.newBuilder()
                                 .setOffset(end.offset())
                                 .setCount(terms.start().getLastRecords()));
-    }
-
-    /** Counts offsets, because a leader of an earlier version cannot count records. */
-    private CompletableFuture<Map<Integer, LogPosition>> findLastOffsets(
-            Map<Integer, LogPosition> ends) {
-        return askUnplaced(each -> at(Anchor.ANCHOR_EARLIEST))
-                .thenApply(
-                        earliest ->
-                                forUnplaced(
-                                        each -> offsetsBefore(ends.get(each), earliest.get(each))));
-    }
-
-    private LogPosition offsetsBefore(LogPosition end, LogPosition earliest) {
-        long back = end.offset() - terms.start().getLastRecords();
-        return back > earliest.offset() ? new LogPosition(back, OptionalInt.empty()) : earliest;
     }
 
     private Map<Integer, LogPosition> forUnplaced(Function<Integer, LogPosition> position) {

@@ -221,6 +221,7 @@ final class GroupRecords {
         return Optional.empty();
     }
 
+    /** Stored data: format 2 has no topics and no lease, and formats 2 to 4 no unread topics. */
     private static GroupEntry entry(StoredGroup stored) {
         List<String> names = List.copyOf(stored.getKnownTopicsList());
         PSortedMap<String, Long> unreadSinceMs = TreePMap.empty();
@@ -250,6 +251,7 @@ final class GroupRecords {
                 stored.getLeft());
     }
 
+    /** Stored data: format 2 has no principal. */
     private static Claim claim(StoredClaim stored) {
         return new Claim(
 
@@ -271,6 +273,7 @@ final class GroupRecords {
                 KeptFields.of(stored.getUnknownFields()));
     }
 
+    /** Stored data: format 3 has no principal and no instance id. */
     private static WriterEntry writer(StoredWriter stored) {
         return new WriterEntry(
                 new WriterTerms(

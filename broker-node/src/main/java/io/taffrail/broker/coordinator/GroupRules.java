@@ -18,16 +18,12 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.group.GroupLimits;
 import io.taffrail.broker.group.Member;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.cluster.FeatureLevel;
-import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.group.GroupIds;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 
 /**
@@ -129,10 +125,6 @@ public final class GroupRules {
         }
     }
 
-    public static boolean isVerbatim(CommitRequest request, MetadataImage image) {
-        return request.getVerbatim() && image.featureLevel() >= FeatureLevel.KAFKA_GROUPS;
-    }
-
     public static void check(DeleteGroupOffsetsRequest request) throws RefusedException {
         require(
                 request.getPartitionsCount() <= MAX_POSITIONS,
@@ -143,7 +135,7 @@ public final class GroupRules {
         }
     }
 
-    public static void check(CommitRequest request, MetadataImage image) throws RefusedException {
+    public static void check(CommitRequest request) throws RefusedException {
         require(
                 request.getAllowRewind() || !request.getVerbatim(),
                 "verbatim",
@@ -159,7 +151,7 @@ public final class GroupRules {
         for (int i = 0; i < count; i++) {
             GroupPosition position = request.getPositions(i);
             boolean isAllowedNegative =
-                    position.getPosition().getOffset() < 0 && isVerbatim(request, image);
+                    position.getPosition().getOffset() < 0 && request.getVerbatim();
             checkCommitted(
                     isAllowedNegative
                             ? position.toBuilder()
@@ -208,19 +200,6 @@ public final class GroupRules {
         checkLength(MAX_REPORTED_BYTES, member.getMemberId(), path + "member.member_id");
         checkLength(MAX_REPORTED_BYTES, member.getClientId(), path + "member.client_id");
         checkLength(MAX_REPORTED_BYTES, member.getAddress(), path + "member.address");
-    }
-
-    /**
-     * Refuses leases and rewinds while a coordinator may be too old. It would ignore the fields of
-     * a commit.
-     */
-    public static void checkLeaseLevel(MetadataImage image) throws RefusedException {
-        Optional<LogFailure> refusal =
-                LowFeatureLevel.refusal(
-                        image, FeatureLevel.GROUP_LEASES, "leases and allow_rewind");
-        if (refusal.isPresent()) {
-            throw new RefusedException(refusal.get());
-        }
     }
 
     /** Checks the positions of a transaction. */

@@ -48,7 +48,6 @@ import io.taffrail.broker.trace.TraceContext;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -62,7 +61,6 @@ import java.util.function.Consumer;
 public final class Forwarding {
     private final PeerChannels peers;
     private final LeadershipWatch leaderships;
-    private final ClusterView cluster;
     private final Executor executor;
     private final CallsInTurn<AskInTurnRequest, AskInTurnResponse> queueQuestions;
     private final CallsInTurn<ReadInTurnRequest, ReadInTurnResponse> queueReads;
@@ -83,7 +81,6 @@ public final class Forwarding {
             Clock clock) {
         this.peers = peers;
         this.leaderships = new LeadershipWatch(cluster, timer, clock);
-        this.cluster = cluster;
         this.executor = executor;
         this.queueQuestions = inTurn(CoordinatorServiceGrpc.getAskInTurnMethod(), timer);
         this.queueReads = inTurn(CoordinatorServiceGrpc.getReadInTurnMethod(), timer);
@@ -93,10 +90,6 @@ public final class Forwarding {
             MethodDescriptor<Q, R> method, ScheduledExecutorService timer) {
         CallOptions options = CallOptions.DEFAULT.withExecutor(executor);
         return new CallsInTurn<>(address -> channel(address).newCall(method, options), timer);
-    }
-
-    private boolean mayAskInTurn() {
-        return cluster.image().featureLevel() >= FeatureLevel.CALLS_IN_TURN;
     }
 
     /** Returns the size of the writes that this broker has passed on. */
@@ -187,9 +180,6 @@ public final class Forwarding {
     /** Does the same at the leader, for this broker itself, which reads again and again. */
     public CompletableFuture<ForwardOutcome<ReadResponse>> readInTurn(
             ReadRequest asked, Duration atMost, Elsewhere leader) {
-        if (!mayAskInTurn()) {
-            return read(asked, atMost, TraceContext.NONE, leader, leader.leaderAddress());
-        }
         ReadInTurnRequest request =
                 ReadInTurnRequest.newBuilder().setRequest(direct(asked, leader)).build();
         CompletableFuture<ReadInTurnResponse> call =
@@ -212,8 +202,8 @@ public final class Forwarding {
     }
 
     /**
-     * Asks a leader where a read starts and where its log ends, without any records (P28). Leaders
-     * of all versions answer a Fetch without credit exactly once. The future never fails.
+     * Asks a leader where a read starts and where its log ends, without any records (P28). A leader
+     * answers a Fetch without credit exactly once. The future never fails.
      */
     public CompletableFuture<ForwardOutcome<FetchResponse>> findStart(
             StartPosition start, Isolation isolation, Duration atMost, Elsewhere leader) {
@@ -296,7 +286,7 @@ public final class Forwarding {
         AskCoordinatorRequest addressed =
                 request.toBuilder().setCoordinator(coordinator(leader)).build();
         // Each task causes such requests, so a new call for each would be most of their cost.
-        if ((request.getQueue().hasPoll() || request.getQueue().hasSettle()) && mayAskInTurn()) {
+        if (request.getQueue().hasPoll() || request.getQueue().hasSettle()) {
             CompletableFuture<AskInTurnResponse> call =
                     queueQuestions.ask(
                             leader.leaderAddress(),

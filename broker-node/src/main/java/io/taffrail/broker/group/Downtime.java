@@ -49,7 +49,7 @@ public final class Downtime {
                                         id, writer.usedAt(later.applyAsLong(writer.usedTimeMs()))));
     }
 
-    /** Returns a record that changes nothing. Every released build can read it. */
+    /** Returns a record that changes nothing. */
     private static Optional<GroupRecord> anyThatExpires(GroupTable table) {
         Optional<String> groupId = expiringGroups(table).findFirst();
         if (groupId.isPresent()) {

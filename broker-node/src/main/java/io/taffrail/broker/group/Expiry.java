@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,9 +36,6 @@ final class Expiry {
 
     /** Stores which topics the present members do not read. */
     static void noteUnread(Draft draft, String groupId) {
-        if (draft.metadata().featureLevel() < FeatureLevel.UNREAD_TOPICS) {
-            return;
-        }
         GroupEntry group = draft.table().group(groupId).orElseThrow();
         Optional<LeaseReport> report = draft.report(groupId);
         if (!draft.roster(groupId).members().isEmpty()) {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.Collections;
 import java.util.LinkedHashSet;
@@ -33,7 +32,7 @@ final class KnownTopics {
     static void store(Draft draft, String groupId) {
         Optional<GroupEntry> group = draft.table().group(groupId).filter(GroupEntry::isSupported);
         MetadataImage image = draft.metadata();
-        if (group.isEmpty() || image.featureLevel() < FeatureLevel.GROUP_NAMES) {
+        if (group.isEmpty()) {
             return;
         }
         Set<String> names = new LinkedHashSet<>();

@@ -3,7 +3,6 @@ package io.taffrail.broker.group;
 
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.tier.Backups;
 import java.time.Duration;
 import java.util.Optional;
@@ -49,9 +48,6 @@ final class Leases {
 
     /** Replaces the state for the next holder. It leaves half of the stored bytes to positions. */
     private static GroupLease withHandover(Draft draft, Event.Lease event, GroupLease lease) {
-        if (draft.metadata().featureLevel() < FeatureLevel.KAFKA_GROUPS) {
-            return lease;
-        }
         Handover sent = event.handover();
         int growth = sent.state().length() - lease.handoverBytes();
         boolean fits =

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.group;
 
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Collection;
 import java.util.Optional;
 
@@ -9,10 +8,7 @@ import java.util.Optional;
 public final class Principals {
     private Principals() {}
 
-    /**
-     * Returns whether both are known and differ. A broker without security, or of an older version,
-     * names no principal.
-     */
+    /** Returns whether both are known and differ. A broker without security names no principal. */
     public static boolean differ(Optional<String> one, Optional<String> other) {
         return one.isPresent() && other.isPresent() && !one.equals(other);
     }
@@ -26,20 +22,20 @@ public final class Principals {
     }
 
     /** Returns a claim that a member owns under this grant. */
-    static Claim granted(Draft draft, Claim claim, Member owner, long grant) {
-        // An older coordinator would keep the field when it changes the owner.
-        boolean isStored = draft.metadata().featureLevel() >= FeatureLevel.GROUP_NAMES;
-        return claim.ownedBy(
-                owner.id(), isStored ? owner.terms().principal() : Optional.empty(), grant);
+    static Claim granted(Claim claim, Member owner, long grant) {
+        return claim.ownedBy(owner.id(), owner.terms().principal(), grant);
     }
 
-    /** Stores the principals of owners that got their partitions without one. */
+    /**
+     * Stores the principals of owners that got their partitions without one. Stored data: all
+     * owners in format 2 did.
+     */
     static void store(Draft draft, String groupId, Collection<PartitionId> partitions) {
         for (PartitionId partition : partitions) {
             Claim claim = draft.table().claim(groupId, partition).orElseThrow();
             claim.owner()
                     .flatMap(draft.roster(groupId)::member)
-                    .map(owner -> granted(draft, claim, owner, claim.grant()))
+                    .map(owner -> granted(claim, owner, claim.grant()))
                     .ifPresent(bound -> draft.put(groupId, partition, bound));
         }
     }

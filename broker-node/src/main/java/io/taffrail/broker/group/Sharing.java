@@ -92,7 +92,7 @@ final class Sharing {
             target.ifPresent(
                     memberId -> {
                         Member next = draft.roster(groupId).member(memberId).orElseThrow();
-                        Claim granted = Principals.granted(draft, claim, next, draft.nextGrant());
+                        Claim granted = Principals.granted(claim, next, draft.nextGrant());
                         draft.put(groupId, partition, granted);
                         assigned.computeIfAbsent(memberId, none -> new ArrayList<>())
                                 .add(draft.progress(partition, granted));

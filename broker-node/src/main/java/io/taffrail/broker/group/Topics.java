@@ -22,7 +22,7 @@ final class Topics {
             }
         }
         draft.metadata(event.image());
-        if (event.confirmed() || event.image().featureLevel() > before.featureLevel()) {
+        if (event.confirmed()) {
             storeNames(draft);
         }
         for (String groupId : List.copyOf(draft.groupsWithMembers())) {
@@ -35,7 +35,10 @@ final class Topics {
         }
     }
 
-    /** Completes the records that were written at a lower feature level. */
+    /**
+     * Stored data: format 2 did not keep the topics of a group. Each new coordinator gets a
+     * confirmed image, and adds them then.
+     */
     private static void storeNames(Draft draft) {
         for (String groupId : draft.table().groupIds()) {
             if (draft.table()
@@ -43,7 +46,6 @@ final class Topics {
                     .filter(group -> group.knownTopics().isEmpty())
                     .isPresent()) {
                 draft.topicsChanged(groupId);
-                Principals.store(draft, groupId, draft.table().claims(groupId).keySet());
             }
         }
     }

@@ -3,7 +3,6 @@ package io.taffrail.broker.group;
 
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Optional;
 import java.util.Set;
 
@@ -15,10 +14,6 @@ final class WriterNames {
 
     private WriterNames() {}
 
-    static boolean haveOwners(Draft draft) {
-        return draft.metadata().featureLevel() >= FeatureLevel.WRITER_OWNERS;
-    }
-
     /** Returns the answer to a call that must open no writer, or empty if it may take its name. */
     static Optional<Reply> objection(Draft draft, WriterTerms terms, Event.OpenWriter event) {
         if (terms.name().isEmpty()) {
@@ -27,10 +22,8 @@ final class WriterNames {
         WriterTable writers = draft.table().writers();
         Optional<Long> holderId = writers.named(terms.groupId(), terms.name());
         if (holderId.isEmpty()) {
-            // Below the level, a coordinator of an older build forgets names after an hour.
             // Kafka's clients expect a new writer in the place of a forgotten one.
-            return haveOwners(draft)
-                            && !event.isStaged()
+            return !event.isStaged()
                             && terms.replaces() != 0
                             && writers.find(terms.replaces()).filter(WriterEntry::isOpen).isEmpty()
                     ? fenced(

@@ -30,8 +30,4 @@ public record WriterTerms(
     WriterTerms withoutName() {
         return new WriterTerms(groupId, "", replaces, memberId, timeoutMs, principal, instanceId);
     }
-
-    WriterTerms withoutOwner() {
-        return new WriterTerms(groupId, name, replaces, memberId, timeoutMs);
-    }
 }

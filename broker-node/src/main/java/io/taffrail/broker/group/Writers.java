@@ -18,8 +18,7 @@ final class Writers {
     private Writers() {}
 
     static Reply open(Draft draft, Event.OpenWriter event) {
-        WriterTerms terms =
-                WriterNames.haveOwners(draft) ? event.terms() : event.terms().withoutOwner();
+        WriterTerms terms = event.terms();
         if (draft.table().writers().find(event.writerId()).isPresent()) {
             return new Reply.Done(); // the message was repeated
         }

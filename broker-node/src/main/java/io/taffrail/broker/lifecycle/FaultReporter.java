@@ -12,7 +12,6 @@ import io.taffrail.broker.peer.GrpcFutures;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
 import java.time.Duration;
@@ -24,7 +23,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,7 +57,6 @@ public final class FaultReporter implements ReplicaFaults {
     private final ControllerChannels channels;
     private final ScheduledExecutorService timer;
     private final Clock clock;
-    private final IntSupplier featureLevel;
     private final Map<TopicPartition, Sending> newest = new ConcurrentHashMap<>();
     private final AtomicLong numbers = new AtomicLong();
     private final AtomicInteger outstanding = new AtomicInteger();
@@ -70,22 +67,15 @@ public final class FaultReporter implements ReplicaFaults {
     private volatile OptionalLong hungSince = OptionalLong.empty();
     private volatile OptionalLong slowSince = OptionalLong.empty();
 
-    /**
-     * Creates a reporter.
-     *
-     * @param featureLevel returns the feature level in effect
-     */
     public FaultReporter(
             int brokerId,
             ControllerChannels channels,
             ScheduledExecutorService timer,
-            Clock clock,
-            IntSupplier featureLevel) {
+            Clock clock) {
         this.brokerId = brokerId;
         this.channels = channels;
         this.timer = timer;
         this.clock = clock;
-        this.featureLevel = featureLevel;
         this.recentDamage = new RecentDamage(brokerId, clock);
         this.fullDiskMetAt = new AtomicLong(clock.nanoTime() - FULL_DISK_OVER_NANOS);
     }
@@ -135,12 +125,6 @@ public final class FaultReporter implements ReplicaFaults {
 
     @Override
     public void reported(Report report, Runnable onAccepted) {
-        if (report.fault() == ReplicaFault.CONTRADICTS
-                && featureLevel.getAsInt() < FeatureLevel.CONTRADICTIONS) {
-            // An older controller would take this log for damaged, and have it deleted. The replica
-            // keeps its records and reports again until the feature level is raised.
-            return;
-        }
         log(report);
         if (report.fault() == ReplicaFault.CORRUPT) {
             recentDamage.found(report.partition());

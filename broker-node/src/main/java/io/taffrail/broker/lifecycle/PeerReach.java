@@ -90,10 +90,6 @@ public final class PeerReach {
         @Override
         public void onError(Throwable failure) {
             Status status = Status.fromThrowable(failure);
-            if (status.getCode() == Status.Code.UNIMPLEMENTED) {
-                confirmed.add(peerId); // an older broker cannot tell, and must not stop its upgrade
-                return;
-            }
             boolean isRefusal =
                     status.getCode() == Status.Code.UNAVAILABLE && status.getCause() == null;
             failures.put(

@@ -5,6 +5,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
+import java.util.Optional;
 
 /**
  * Error of a broker that has not read the cluster's metadata yet. Its empty image must not pass for
@@ -27,6 +28,11 @@ public final class NoMetadata {
                 LogError.LEADER_UNKNOWN,
                 "this broker has just started, and has not read the cluster's metadata yet:"
                         + " try again, or ask another broker");
+    }
+
+    /** Returns the error if the broker has no metadata. */
+    public static Optional<LogFailure> refusal(MetadataImage image) {
+        return isIn(image) ? Optional.of(failure()) : Optional.empty();
     }
 
     /** Throws the error as a gRPC status if the broker has no metadata. */

@@ -14,8 +14,7 @@ enum Budget {
     CONNECTIONS(
             "let programs share their clients, or raise api.max.connections and the limit of open files"),
     PRODUCERS("use each producer for many records, or raise produce.max.producers"),
-    TRANSACTIONS(
-            "end open transactions, finalize an upgrade so that aborted ones no longer count, or raise produce.max.producers"),
+    TRANSACTIONS("end open transactions, or raise produce.max.producers"),
     GROUPS("delete unused groups, or raise groups.max.bytes"),
     GROUP_MEMBERS("use fewer members or topics, or raise groups.max.bytes"),
     WRITERS(

@@ -35,7 +35,6 @@ import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.tier.store.ObjectStore;
 import java.io.IOException;
@@ -102,9 +101,7 @@ record HeldReplicas(
                         setting.clock(),
                         config.storage().reserveBytes());
         ProducerLimit producers =
-                new ProducerLimit(
-                        config.limits().maxProducers(),
-                        () -> setting.directory().featureLevel() >= FeatureLevel.ABORTS_ON_DISK);
+                new ProducerLimit(config.limits().maxProducers(), /* abortsOnDisk= */ true);
         Journal journal =
                 new Journal(
                         setting.environment().files(),
@@ -118,8 +115,7 @@ record HeldReplicas(
                         setting.brokerId(),
                         links.controllers(),
                         setting.threads().timer(),
-                        setting.clock(),
-                        () -> links.cluster().image().featureLevel());
+                        setting.clock());
         CatchUpThrottle throttle = new CatchUpThrottle(setting.clock(), CatchUpThrottle.UNLIMITED);
         ReplicaFetchers fetchers = fetchers(setting, links, brokerEpoch, throttle);
         RetentionClock retentionClock = new RetentionClock(setting.clock());
@@ -268,13 +264,14 @@ record HeldReplicas(
     }
 
     /**
-     * Stores the feature level of an image. Starts the journal once the directory has its level,
-     * which replays it before the first log is opened (P25). Blocks.
+     * Stores the feature level of an image, and then starts the journal, which replays it (P25).
+     * Must precede the opening of any log, because the directory may still have an older format
+     * version than the files that the logs write. Blocks.
      */
     void reachLevelOf(MetadataImage image, BrokerSetting setting) throws IOException {
         DataDirectory directory = setting.directory();
         directory.storeFeatureLevel(image.featureLevel());
-        if (directory.featureLevel() >= FeatureLevel.JOURNAL && !journal.isStarted()) {
+        if (!journal.isStarted()) {
             long diskBytes = setting.environment().files().totalBytes(directory.path());
             journal.start(
                     Math.min(setting.config().storage().journalBytes(), diskBytes / DISK_PARTS));

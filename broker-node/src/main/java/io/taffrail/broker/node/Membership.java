@@ -42,7 +42,6 @@ final class Membership {
     private final ClusterLinks links;
     private final HeldReplicas held;
     private final AtomicLong brokerEpoch;
-    private final Consumer<String> onDeath;
     private final BrokerSession session;
     private final Readiness readiness;
     private final DataDirectoryWatch disk;
@@ -63,7 +62,6 @@ final class Membership {
         this.setting = setting;
         this.links = links;
         this.held = held;
-        this.onDeath = onDeath;
         this.brokerEpoch = brokerEpoch;
         session =
                 new BrokerSession(
@@ -109,10 +107,7 @@ final class Membership {
     private Optional<String> diskProblem() {
         MetadataImage image = links.cluster().image();
         return DiskProblem.found(disk)
-                .or(
-                        () ->
-                                image.broker(setting.brokerId())
-                                        .flatMap(broker -> DiskProblem.recorded(broker, image)));
+                .or(() -> image.broker(setting.brokerId()).flatMap(DiskProblem::recorded));
     }
 
     private boolean lacksController() {
@@ -164,11 +159,6 @@ final class Membership {
 
         @Override
         public void applyImage(MetadataImage image) throws IOException {
-            setting.config()
-                    .listen()
-                    .kafka()
-                    .flatMap(kafka -> kafka.obstacleAt(image.featureLevel()))
-                    .ifPresent(onDeath);
             held.reachLevelOf(image, setting);
             held.tiers().follow(image);
             throttle(image);

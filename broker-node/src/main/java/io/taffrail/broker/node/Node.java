@@ -80,7 +80,7 @@ public final class Node implements AutoCloseable {
         return new Node(config, environment, onDeath);
     }
 
-    /** Warns if the data is in a folder named {@code ~}, which an earlier version created. */
+    /** Warns if the data is in a folder named {@code ~}. Stored data: format 1 created it. */
     private static void warnOfLiteralTilde(Path directory) {
         if (directory.startsWith("~")) {
             LOG.warn(

@@ -22,7 +22,4 @@ public interface ClusterMembers {
      * Returns whether a broker may join any ISR: it is alive, not about to stop, and not read-only.
      */
     boolean mayJoin(int brokerId);
-
-    /** Returns the feature level in effect, which all brokers support. */
-    int featureLevel();
 }

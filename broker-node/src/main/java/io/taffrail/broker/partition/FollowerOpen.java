@@ -3,7 +3,6 @@ package io.taffrail.broker.partition;
 
 import io.taffrail.model.cluster.DirectoryId;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /**
  * Open request: a follower asks its leader for a subscription, or continues to look for the offset
@@ -17,7 +16,7 @@ import java.util.OptionalLong;
  *     flush=commit} all of it is fsynced
  * @param lastEpoch epoch of the last entry in its log; empty if the log is empty
  * @param tombstoneHorizon offset below which tombstones may be missing in its log (P22)
- * @param placedIndex assignment under which it follows; empty if an older broker does not say
+ * @param placedIndex assignment under which it follows
  */
 public record FollowerOpen(
         int brokerId,
@@ -28,4 +27,4 @@ public record FollowerOpen(
         long logEndOffset,
         OptionalInt lastEpoch,
         long tombstoneHorizon,
-        OptionalLong placedIndex) {}
+        long placedIndex) {}

@@ -104,10 +104,7 @@ final class Followers {
         return partition
                 .replicaOn(open.brokerId())
                 .filter(replica -> replica.directoryId().equals(open.directoryId()))
-                .filter(
-                        replica ->
-                                open.placedIndex().stream()
-                                        .allMatch(index -> index == replica.placedIndex()))
+                .filter(replica -> replica.placedIndex() == open.placedIndex())
                 .isPresent();
     }
 

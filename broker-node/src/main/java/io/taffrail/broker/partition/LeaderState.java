@@ -3,7 +3,6 @@ package io.taffrail.broker.partition;
 
 import static io.taffrail.model.Invariants.check;
 
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -224,12 +223,6 @@ public class LeaderState {
     public boolean isOvertaken(FollowerOpen open, Removals here) {
         long end = open.logEndOffset();
         long horizon = open.tombstoneHorizon();
-        if (members.featureLevel() < FeatureLevel.CONTINUED_COPIES) {
-            // Older brokers do not keep the horizon of a copy true. Only a damaged leader trusts
-            // it, because its follower opens again behind each damaged entry (P19).
-            long reached = here.isDamaged() ? Math.max(end, horizon) : end;
-            return end < here.logStartOffset() || reached < here.tombstoneHorizon();
-        }
         return end < here.logStartOffset()
                 || Math.max(end, horizon) < here.tombstoneHorizon()
                 || Math.max(end, here.appliedEndOffset()) < horizon;
@@ -448,9 +441,7 @@ public class LeaderState {
                 && followers.haveLogStart(List.of(brokerId), logStartOffset)
                 && followers.isCurrent(brokerId)
                 && (members.mayJoin(brokerId)
-                        || (hasFullDisk(brokerId)
-                                && partition.needsDespiteFullDisk(brokerId)
-                                && members.featureLevel() >= FeatureLevel.FULL_JOINERS))
+                        || (hasFullDisk(brokerId) && partition.needsDespiteFullDisk(brokerId)))
                 && partition.replicaOn(brokerId).orElseThrow().fault() == ReplicaFault.NONE
                 && !change.isIneligible(brokerId);
     }

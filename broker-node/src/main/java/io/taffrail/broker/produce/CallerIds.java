@@ -139,14 +139,9 @@ final class CallerIds {
             return Optional.empty();
         }
         Optional<LogFailure> refusal =
-                TransactionWrites.refusalOfLevel(cluster.image())
-                        .or(
-                                () ->
-                                        caller.principal()
-                                                .filter(
-                                                        principal ->
-                                                                !BoundIds.belongsTo(id, principal))
-                                                .map(principal -> deny(id)));
+                caller.principal()
+                        .filter(principal -> !BoundIds.belongsTo(id, principal))
+                        .map(principal -> deny(id));
         lastWriterId = refusal.isEmpty() ? id : 0;
         return refusal;
     }

@@ -10,7 +10,6 @@ import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionShare;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.trace.TraceContext;
@@ -20,8 +19,6 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TransactionLimits;
-import io.taffrail.model.cluster.FeatureLevel;
-import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,11 +64,6 @@ public final class TransactionWrites {
         this.writes = writes;
         this.ids = ids;
         this.caller = caller;
-    }
-
-    /** Returns why the cluster allows no transactions yet. */
-    public static Optional<LogFailure> refusalOfLevel(MetadataImage image) {
-        return LowFeatureLevel.refusal(image, FeatureLevel.TRANSACTIONS, "transactions");
     }
 
     /** Refuses a name to which no client may write. */

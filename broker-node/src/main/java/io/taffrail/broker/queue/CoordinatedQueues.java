@@ -23,7 +23,6 @@ import io.taffrail.broker.task.TaskQueue;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -278,9 +277,6 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private void follow(TaskQueue queue, MetadataImage image, boolean confirmed) {
-        if (image.featureLevel() >= FeatureLevel.SINGLE_JOBS) {
-            queue.allowSchedules();
-        }
         QueueSettings settings = queue.settings();
         queue.follow(
                 QueueTopics.partitions(image, settings.topic()),
@@ -321,13 +317,12 @@ final class CoordinatedQueues implements QueueCoordinator {
         if (!rounds.mayBegin()) {
             return false;
         }
-        int featureLevel = environment.cluster().image().featureLevel();
         List<QueueRecord> records = queues.takeRecords();
-        if (featureLevel >= FeatureLevel.RESERVED_TASKS && !records.isEmpty()) {
+        if (!records.isEmpty()) {
             Grant last = queues.lastGrant();
             rounds.afterCommit(() -> queues.onCommitted(last), why -> {});
         }
-        rounds.begin(QueueRecords.batches(records, now.wallMs(), featureLevel));
+        rounds.begin(QueueRecords.batches(records, now.wallMs()));
         return true;
     }
 

@@ -177,8 +177,7 @@ record JobCalls(QueueRouter router, QueueService.Environment environment) {
         return response.build();
     }
 
-    private CompletableFuture<RemoteQueue> open(String queue) throws RefusedException {
-        router.requireLevelOfJobs();
+    private CompletableFuture<RemoteQueue> open(String queue) {
         Context call = Context.current();
         return router.askPatiently(
                         QueueRequest.newBuilder().setQueue(queue).setSettings(true).build())

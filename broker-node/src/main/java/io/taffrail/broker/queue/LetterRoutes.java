@@ -76,16 +76,18 @@ final class LetterRoutes {
     }
 
     private CompletableFuture<Boolean> leads(String from, String to, Set<String> visited) {
-        if (to.equals(from) || to.isEmpty() || !visited.add(to)) {
+        if (to.equals(from) || !visited.add(to)) {
             return CompletableFuture.completedFuture(to.equals(from));
         }
-        return sourceOf(to).thenCompose(source -> leads(from, source.orElse(""), visited));
+        return sourceOf(to)
+                .thenCompose(
+                        source ->
+                                source.isPresent()
+                                        ? leads(from, source.get(), visited)
+                                        : CompletableFuture.completedFuture(false));
     }
 
-    /**
-     * Finds the topic of the queue with this dead topic. A coordinator of version 1.0.0 names it as
-     * "".
-     */
+    /** Finds the topic of the queue with this dead topic. */
     private CompletableFuture<Optional<String>> sourceOf(String deadTopic) {
         return coordinators
                 .apply(QueueRequest.newBuilder().setUseOfDeadTopic(deadTopic).build())

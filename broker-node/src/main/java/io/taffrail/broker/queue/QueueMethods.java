@@ -131,7 +131,6 @@ final class QueueMethods {
     private CompletableFuture<ControlQueueResponse> control(ControlQueueRequest request)
             throws RefusedException {
         QueueRules.check(request);
-        router.requireLevelOfJobs();
         return router.askPatiently(about(request.getQueue()).setControl(request).build())
                 .thenApply(QueueResponse::getControl);
     }

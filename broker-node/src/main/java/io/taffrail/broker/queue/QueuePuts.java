@@ -12,6 +12,7 @@ import io.taffrail.api.v1.PutMode;
 import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.PutQueueResponse;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.task.QueueSettings;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -59,7 +60,7 @@ final class QueuePuts {
         if (request.getMode() == PutMode.UNRECOGNIZED) {
             throw RefusedException.invalidArgument("mode", "this broker does not know the value");
         }
-        router.requireLevel();
+        QueueChanges.require(NoMetadata.refusal(environment.cluster().image()));
         StoreQueue store =
                 StoreQueue.newBuilder()
                         .setSettings(QueueRules.toProto(settings))

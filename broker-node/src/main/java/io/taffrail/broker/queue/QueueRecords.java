@@ -38,7 +38,6 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -80,8 +79,7 @@ final class QueueRecords {
 
     private QueueRecords() {}
 
-    static List<ProducedBatch> batches(
-            List<QueueRecord> records, long timestampMs, int featureLevel) {
+    static List<ProducedBatch> batches(List<QueueRecord> records, long timestampMs) {
         if (records.isEmpty()) {
             return List.of();
         }
@@ -95,9 +93,7 @@ final class QueueRecords {
             batch.append(
                     timestampMs,
                     key(record),
-                    value(record, featureLevel)
-                            .map(com.google.protobuf.Message::toByteArray)
-                            .orElse(null),
+                    value(record).map(com.google.protobuf.Message::toByteArray).orElse(null),
                     List.of());
         }
         batches.add(batch.build());
@@ -141,13 +137,12 @@ final class QueueRecords {
         return key.putInt(partition.partition()).put(rest).array();
     }
 
-    private static Optional<com.google.protobuf.Message> value(
-            QueueRecord record, int featureLevel) {
+    private static Optional<com.google.protobuf.Message> value(QueueRecord record) {
         if (record instanceof QueueRecord.OfCursor cursor) {
             return cursor.value().map(QueueRecords::stored);
         }
         if (record instanceof QueueRecord.OfPage page) {
-            return page.value().map(tasks -> stored(tasks, featureLevel));
+            return page.value().map(QueueRecords::stored);
         }
         if (record instanceof QueueRecord.OfRange range) {
             return range.value().map(QueueRecords::stored);
@@ -199,10 +194,7 @@ final class QueueRecords {
                                         .setCancelled(entry.cancelled())
                                         .setPaused(entry.controls().paused())
                                         .setRatePerSecond(entry.controls().ratePerSecond())
-                                        .setDeadExpired(
-                                                featureLevel < FeatureLevel.EXPIRED_LETTERS
-                                                        ? 0
-                                                        : entry.deadExpired())
+                                        .setDeadExpired(entry.deadExpired())
                                         .build());
     }
 
@@ -248,7 +240,7 @@ final class QueueRecords {
                 .build();
     }
 
-    private static StoredPage stored(QueueRecord.Page page, int featureLevel) {
+    private static StoredPage stored(QueueRecord.Page page) {
         StoredPage.Builder stored =
                 StoredPage.newBuilder()
                         .setGenerationEpoch(page.generation().epoch())
@@ -265,8 +257,7 @@ final class QueueRecords {
                             .setAttempts(task.attempts())
                             .setLosses(task.losses())
                             .setDueMs(task.dueMs())
-                            .setPauseMs(
-                                    featureLevel < FeatureLevel.TASK_PAUSES ? 0 : task.pauseMs())
+                            .setPauseMs(task.pauseMs())
                             .setHolder(task.holder().map(holders::indexOf).orElse(-1) + 1)
                             .setGrantEpoch(task.grant().epoch())
                             .setGrantNumber(task.grant().number()));
@@ -284,7 +275,11 @@ final class QueueRecords {
         };
     }
 
-    /** Reads a record that has a value. Returns empty if a newer version wrote its kind of key. */
+    /**
+     * Reads a record that has a value. Returns empty if a newer version wrote its kind of key.
+     * Stored data: format 4 has only queues, cursors and tasks, without controls, reservations and
+     * the lengths of pauses.
+     */
     static Optional<QueueRecord> read(ByteString key, ByteString value) throws IOException {
         ByteBuffer rest = key.asReadOnlyByteBuffer();
         byte kind = rest.hasRemaining() ? rest.get() : 0;

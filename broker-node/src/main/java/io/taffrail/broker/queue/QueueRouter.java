@@ -8,15 +8,12 @@ import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.QueueAccess;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.stream.AllOf;
 import io.taffrail.broker.task.Queues;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.RefusedException;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -49,24 +46,11 @@ final class QueueRouter {
         this.clock = clock;
     }
 
-    void requireLevel() throws RefusedException {
-        QueueChanges.require(
-                LowFeatureLevel.refusal(cluster.image(), FeatureLevel.QUEUES, "work queues"));
-    }
-
-    void requireLevelOfJobs() throws RefusedException {
-        QueueChanges.require(
-                LowFeatureLevel.refusal(
-                        cluster.image(),
-                        FeatureLevel.SINGLE_JOBS,
-                        "single jobs, pauses and rate limits of queues"));
-    }
-
     /** Asks once. */
     CompletableFuture<QueueResponse> ask(QueueRequest request) {
         return Failures.unlessRefused(
                 () -> {
-                    requireLevel();
+                    QueueChanges.require(NoMetadata.refusal(cluster.image()));
                     return access.ask(GroupTopic.partitionOf(request.getQueue()), request)
                             .thenCompose(
                                     answer ->
@@ -123,15 +107,8 @@ final class QueueRouter {
         return new TimeLimit(timer, PAUSE).whenOver();
     }
 
-    /**
-     * Asks all coordinators. Below the feature level of queues, none is asked, because older ones
-     * would refuse.
-     */
+    /** Asks all coordinators. */
     CompletableFuture<List<Optional<QueueResponse>>> askAll(QueueRequest request) {
-        if (!NoMetadata.isIn(cluster.image())
-                && cluster.image().featureLevel() < FeatureLevel.QUEUES) {
-            return CompletableFuture.completedFuture(List.of());
-        }
         return AllOf.list(
                 IntStream.range(0, GroupTopic.PARTITIONS)
                         .mapToObj(partition -> access.ask(partition, request))

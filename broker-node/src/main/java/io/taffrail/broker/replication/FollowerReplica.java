@@ -246,10 +246,7 @@ final class FollowerReplica implements ReplicationTarget {
                             offered.map(end -> OptionalInt.of(end.leaderEpoch()))
                                     .orElse(lastEpoch()),
                             log.tombstoneHorizon(),
-                            OptionalLong.of(
-                                    entry.replicaOn(environment.brokerId())
-                                            .orElseThrow()
-                                            .placedIndex()));
+                            entry.replicaOn(environment.brokerId()).orElseThrow().placedIndex());
         }
         return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
     }

@@ -9,7 +9,6 @@ import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
@@ -58,7 +57,7 @@ final class LogOpening {
             }
             LogConfig config = settings.of(partition, image);
             PartitionEntry entry = replica.entry();
-            if (!logs.clearFormerLog(partition, entry, placed, beginsEmpty(entry, config, image))) {
+            if (!logs.clearFormerLog(partition, entry, placed, beginsEmpty(entry, config))) {
                 LOG.info(
                         "{}: the log of an earlier assignment stays closed until there is a leader",
                         partition);
@@ -89,10 +88,9 @@ final class LogOpening {
     /**
      * Returns whether a move adds this replica to a table, and no one relies on its log yet (P22).
      */
-    private boolean beginsEmpty(PartitionEntry entry, LogConfig config, MetadataImage image) {
+    private boolean beginsEmpty(PartitionEntry entry, LogConfig config) {
         int self = environment.brokerId();
         return config.compact()
-                && image.featureLevel() >= FeatureLevel.FRESH_COPIES
                 && entry.adding().contains(self)
                 && !entry.isr().contains(self)
                 && !entry.elr().contains(self);

@@ -6,7 +6,6 @@ import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.InertSettings;
 import io.taffrail.model.config.TopicDefaults;
@@ -27,16 +26,7 @@ final class LogSettings {
 
     /** Returns the settings for the topic of {@code partition} in {@code image}. */
     LogConfig of(TopicPartition partition, MetadataImage image) {
-        return of(
-                image.topic(partition.topicId()).orElseThrow().topic().configs(),
-                image.featureLevel());
-    }
-
-    /**
-     * Returns the settings for a topic with these settings of its own, which the controller has
-     * checked.
-     */
-    private LogConfig of(Map<String, String> own, int featureLevel) {
+        Map<String, String> own = image.topic(partition.topicId()).orElseThrow().topic().configs();
         List<String> policies = List.of(text(own, TopicSetting.CLEANUP_POLICY).split(",", -1));
         long retentionMs = number(own, TopicSetting.RETENTION_MS);
         long retentionBytes = number(own, TopicSetting.RETENTION_BYTES);
@@ -62,9 +52,7 @@ final class LogSettings {
                 Duration.ofMillis(number(own, TopicSetting.MIN_COMPACTION_LAG_MS)),
                 Duration.ofMillis(number(own, TopicSetting.TIMESTAMP_AFTER_MAX_MS)),
                 new CompactionPolicy(
-                        InertSettings.minDirtyRatio(own),
-                        Duration.ofMillis(maxLagMs),
-                        featureLevel >= FeatureLevel.TOMBSTONE_AGES));
+                        InertSettings.minDirtyRatio(own), Duration.ofMillis(maxLagMs)));
     }
 
     private String text(Map<String, String> own, TopicSetting setting) {

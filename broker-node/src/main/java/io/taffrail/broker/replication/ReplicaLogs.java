@@ -122,6 +122,7 @@ public final class ReplicaLogs {
                         || directory.restoreStray(partition.directoryName());
         return !(isThere && LogFiles.isLog(files, pathOf(partition)) && hasBytes(pathOf(partition)))
                 && (replica.placedIndex() <= appliedAtStart.index()
+                        // Stored data: formats 1 and 2 brought directories back this way.
                         || StandIn.replacedLastMember(entry, replica));
     }
 

@@ -195,10 +195,6 @@ final class ReplicaRoles {
 
     /** Other brokers, as the newest image describes them. */
     private final class Members implements ClusterMembers {
-        @Override
-        public int featureLevel() {
-            return image.featureLevel();
-        }
 
         @Override
         public OptionalLong brokerEpoch(int brokerId) {

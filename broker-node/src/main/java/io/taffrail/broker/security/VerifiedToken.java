@@ -52,7 +52,6 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
         }
         Instant expiry = claims.getExpirationTime().toInstant();
         if (expiry.toEpochMilli() + skewMs <= nowMs) {
-            // Released clients recognize the words "token expired".
             throw new RefusedException(
                     LogFailure.of(LogError.BAD_CREDENTIALS, "the token expired at " + expiry)
                             .with("token_expired_at", expiry));

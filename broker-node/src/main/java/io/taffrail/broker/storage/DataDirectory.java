@@ -58,7 +58,7 @@ public final class DataDirectory implements AutoCloseable {
         new SpareFile(files, path).releaseIfFull(); // only a running node can free its disk
         runningBootId = machine.bootId();
         diskAttachment = machine.diskAttachment(path);
-        boolean sameAttachment = // an earlier version did not store it
+        boolean sameAttachment = // Stored data: format 1 has no disk attachment.
                 state.diskAttachment().isEmpty() || diskAttachment.equals(state.diskAttachment());
         sameBoot =
                 runningBootId.isPresent() && runningBootId.equals(state.bootId()) && sameAttachment;
@@ -203,11 +203,6 @@ public final class DataDirectory implements AutoCloseable {
 
     /** Returns the format version. It may be above the cluster's feature level (P31). */
     public int formatVersion() {
-        return properties.formatVersion();
-    }
-
-    /** Returns the highest feature level that is stored. */
-    public int featureLevel() {
         return properties.formatVersion();
     }
 

@@ -23,7 +23,10 @@ import java.util.Optional;
  */
 record NodeProperties(
         int formatVersion, int nodeId, DirectoryId directoryId, Optional<String> clusterId) {
-    /** Newest format that this version reads. */
+    /**
+     * Newest format that this version reads. Stored data: a directory keeps format 1 to 4 until the
+     * first metadata after the migration.
+     */
     static final int FORMAT_VERSION = FeatureLevel.MAX;
 
     static final String FILE_NAME = "node.properties";

@@ -219,8 +219,7 @@ final class Feeding {
      * as due.
      */
     private boolean hidesDueJobs(Supply supply) {
-        return scheduling.mayMark()
-                && supply.lane.offset() != supply.stoppedAloneAt
+        return supply.lane.offset() != supply.stoppedAloneAt
                 && supply.lane.isCensusFullOfJobsAfter(table.wallMs());
     }
 

@@ -7,26 +7,15 @@ package io.taffrail.broker.task;
  */
 final class Scheduling {
     private final TaskTable table;
-    private boolean mayMark;
 
     Scheduling(TaskTable table) {
         this.table = table;
-    }
-
-    /** Called once the feature level allows ranges. */
-    void allowMarks() {
-        mayMark = true;
-    }
-
-    boolean mayMark() {
-        return mayMark;
     }
 
     /** Returns whether the record at a lane's cursor belongs into its schedule. */
     boolean isScheduled(Lane lane, TaskRecord record) {
         QueueSettings settings = table.settings();
         return record.dueMs() > table.wallMs()
-                && mayMark
                 && !lane.isOfDeadTopic()
                 && record.dueMs() < Range.END_OF_TIME_MS
                 && !(settings.ordered() && record.keyHash() != 0)

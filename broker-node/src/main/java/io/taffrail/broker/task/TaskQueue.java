@@ -107,6 +107,8 @@ public final class TaskQueue {
                 cursor.generation(),
                 mark -> mark.offset() >= lane.offset() || steps.containsKey(mark.offset()));
         inherited.restore(lane, now.ms());
+        // Stored data: format 4 kept no history of endings, so it begins here (Q25).
+        table.endings().begin(lane);
     }
 
     /** Adds a partition, with the skips that the log has from a deleted queue. */
@@ -123,9 +125,7 @@ public final class TaskQueue {
                                 false,
                                 memory.tasks()));
         lane.skips.restore(skips);
-        if (scheduling.mayMark()) {
-            table.endings().begin(lane);
-        }
+        table.endings().begin(lane);
     }
 
     private Lane add(Lane lane) {
@@ -271,9 +271,7 @@ public final class TaskQueue {
         endBurial(id)
                 .ifPresent(
                         task -> {
-                            if (scheduling.mayMark()) {
-                                table.links().put(id.partition(), id.offset(), letterOffset);
-                            }
+                            table.links().put(id.partition(), id.offset(), letterOffset);
                             table.onBuried(task);
                         });
     }
@@ -307,12 +305,6 @@ public final class TaskQueue {
 
     public void control(Controls wanted) {
         table.controls(wanted);
-    }
-
-    /** Begins to keep marks and endings, once the feature level allows that (Q18, Q25). */
-    public void allowSchedules() {
-        scheduling.allowMarks();
-        table.lanes().values().forEach(table.endings()::begin);
     }
 
     /** Returns the single jobs, as of this time. */
@@ -374,10 +366,7 @@ public final class TaskQueue {
                         });
     }
 
-    /**
-     * Lets the dead letters that a redrive has not finished wait for another one. Below feature
-     * level 5, all after the first of them do.
-     */
+    /** Lets the dead letters that a redrive has not finished wait for another one. */
     public void endRedrive() {
         for (QueueFigures.Partition each : partitions()) {
             if (each.cursor().limit().isPresent()
@@ -389,7 +378,7 @@ public final class TaskQueue {
                         .headMap(lane.offset())
                         .forEach((offset, task) -> unfinished.put(offset, task.leaderEpoch));
                 reset(each.id(), new LogPosition(each.unfinishedOffset(), OptionalInt.empty()));
-                if (scheduling.mayMark() && !unfinished.isEmpty()) {
+                if (!unfinished.isEmpty()) {
                     lane.skips.addAllBut(unfinished, each.cursor().position());
                 }
             }

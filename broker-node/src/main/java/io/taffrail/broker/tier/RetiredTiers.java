@@ -4,7 +4,6 @@ package io.taffrail.broker.tier;
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.TierCommand;
 import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.Tiers;
@@ -38,7 +37,6 @@ final class RetiredTiers {
     private final CommitSender commands;
     private final Trouble trouble;
     private final TierHealth health;
-    private final long startMs;
 
     private final Map<TierId, Retirement> retirements = new HashMap<>();
 
@@ -73,7 +71,6 @@ final class RetiredTiers {
         this.commands = commands;
         this.health = health;
         this.trouble = health.retirements();
-        this.startMs = environment.clock().wallMs();
     }
 
     /** Starts to empty a tier, if one is due. */
@@ -96,8 +93,7 @@ final class RetiredTiers {
                 .retired()
                 .forEach(
                         (id, retiredMs) ->
-                                retirements.computeIfAbsent(
-                                        id, any -> prepare(id, retiredMs, image, nowMs)));
+                                retirements.computeIfAbsent(id, any -> prepare(id, retiredMs)));
         health.onKept(
                 image.tiers().retired().keySet().stream()
                         .filter(id -> retirements.get(id).isKept)
@@ -118,24 +114,12 @@ final class RetiredTiers {
                                         nowMs - each.getValue() >= Tiers.RETIREMENT.toMillis()));
     }
 
-    private static boolean notesDeletions(MetadataImage image) {
-        return image.featureLevel() >= FeatureLevel.UNDELETE;
-    }
-
-    /**
-     * Without a note in the metadata, another process may have emptied any tier that was not just
-     * retired.
-     */
-    private Retirement prepare(TierId tierId, long retiredMs, MetadataImage image, long nowMs) {
+    private Retirement prepare(TierId tierId, long retiredMs) {
         LOG.info(
                 "the tier {} was retired at {}, because its topic was deleted or is no longer tiered. An undelete needs the objects of that folder",
                 tierId,
                 Instant.ofEpochMilli(retiredMs));
-        TierDeletion deletion = new TierDeletion(store, tierId, retiredMs);
-        if (!notesDeletions(image) && retiredMs < Math.max(startMs, nowMs - ASK_AGAIN.toMillis())) {
-            deletion.assumeBegun();
-        }
-        return new Retirement(retiredMs, deletion);
+        return new Retirement(retiredMs, new TierDeletion(store, tierId, retiredMs));
     }
 
     /**
@@ -144,9 +128,7 @@ final class RetiredTiers {
      */
     private boolean awaitsNote(TierId tierId, MetadataImage image, long nowMs) {
         Retirement retirement = retirements.get(tierId);
-        if (!notesDeletions(image)
-                || !retirement.deletion.isRecorded()
-                || image.tiers().deleting().contains(tierId)) {
+        if (!retirement.deletion.isRecorded() || image.tiers().deleting().contains(tierId)) {
             return false;
         }
         if (Math.abs(nowMs - retirement.askedMs) >= NOTE_AGAIN.toMillis()) {
@@ -255,9 +237,7 @@ final class RetiredTiers {
                     tierId);
         }
         retirement.isKept = isKept;
-        // A kept tier stays in health. But at a lower level, its retirement would forbid its
-        // restore.
-        if (isLastTime && !(isKept && notesDeletions(environment.cluster().image()))) {
+        if (isLastTime && !isKept) { // a kept tier stays in health
             var unused =
                     commands.send(
                             TierCommand.newBuilder()

@@ -24,7 +24,6 @@ import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Share;
 import io.taffrail.broker.group.WriterShare;
 import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.share.ShareLeaders;
@@ -38,7 +37,6 @@ import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.Rights;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -176,15 +174,7 @@ final class OperatorCalls {
     }
 
     /** Asks one coordinator after the other, to limit the memory of their answers. */
-    private CompletableFuture<DescribeWritersResponse> describeAll(DescribeWritersRequest request)
-            throws RefusedException {
-        // An older coordinator would answer that it has none.
-        Optional<LogFailure> refusal =
-                LowFeatureLevel.refusal(
-                        cluster.image(), FeatureLevel.WRITER_OWNERS, "lists of all writers");
-        if (refusal.isPresent()) {
-            throw new RefusedException(refusal.get());
-        }
+    private CompletableFuture<DescribeWritersResponse> describeAll(DescribeWritersRequest request) {
         Rights rights = CallRights.current().rights().get();
         CompletableFuture<DescribeWritersResponse> all =
                 CompletableFuture.completedFuture(DescribeWritersResponse.getDefaultInstance());

@@ -12,33 +12,17 @@ import io.taffrail.api.v1.StagePositionsResponse;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.WriterAccess;
-import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.LowFeatureLevel;
 import io.taffrail.broker.produce.TransactionWrites;
 import io.taffrail.broker.security.CallRights;
-import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.FeatureLevel;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Methods of TransactionService for staged writers. Thread-safe; they never block. */
-record StagedCalls(TransactionWrites writes, WriterAccess coordinators, ClusterView cluster) {
-    void requireLevel() throws RefusedException {
-        Optional<LogFailure> refusal =
-                LowFeatureLevel.refusal(
-                        cluster.image(),
-                        FeatureLevel.STAGED_WRITERS,
-                        "staged writers and Kafka's transactions");
-        if (refusal.isPresent()) {
-            throw new RefusedException(refusal.get());
-        }
-    }
+record StagedCalls(TransactionWrites writes, WriterAccess coordinators) {
 
     private CompletableFuture<WriterResponse> ask(
             int coordinator, Writer writer, WriterRequest.Builder request) throws RefusedException {
-        requireLevel();
         writes.requireOwn(writer.getProducerId());
         return coordinators.ask(
                 coordinator, request.setWriter(writer).build(), CallRights.current().principal());
@@ -60,7 +44,7 @@ record StagedCalls(TransactionWrites writes, WriterAccess coordinators, ClusterV
 
     CompletableFuture<StagePositionsResponse> stage(StagePositionsRequest request)
             throws RefusedException {
-        TransactionRules.check(request, cluster.image());
+        TransactionRules.check(request);
         return ask(
                         GroupTopic.partitionOf(request.getCommit().getGroupId()),
                         request.getWriter(),

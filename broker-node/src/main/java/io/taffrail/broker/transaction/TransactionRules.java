@@ -15,7 +15,6 @@ import io.taffrail.broker.produce.TransactionWrites;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TransactionLimits;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.MetadataImage;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -95,14 +94,14 @@ final class TransactionRules {
         }
     }
 
-    static void check(StagePositionsRequest request, MetadataImage image) throws RefusedException {
+    static void check(StagePositionsRequest request) throws RefusedException {
         check(request.getWriter());
         require(request.getCommit().getAllowRewind(), "commit.allow_rewind", "must be set");
         requireAtMost(
                 TransactionLimits.MAX_POSITIONS,
                 request.getCommit().getPositionsCount(),
                 "positions of a group");
-        GroupRules.check(request.getCommit(), image);
+        GroupRules.check(request.getCommit());
     }
 
     static void check(ForcedAbort force) throws RefusedException {

@@ -19,6 +19,7 @@ import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.metadata.NoMetadata;
 import io.taffrail.broker.produce.TransactionWrites;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.Partitions;
@@ -72,7 +73,7 @@ public final class TransactionService {
 
     public TransactionService(Environment environment) {
         this.environment = environment;
-        staged = new StagedCalls(environment.writes, environment.coordinators, environment.cluster);
+        staged = new StagedCalls(environment.writes, environment.coordinators);
         leaders =
                 new ShareLeaders(
                         environment.cluster, environment.partitions, environment.forwarding);
@@ -148,8 +149,7 @@ public final class TransactionService {
     }
 
     private <Q, R> CompletableFuture<R> handle(Handler<Q, R> handler, Q request) {
-        Optional<LogFailure> refusal =
-                TransactionWrites.refusalOfLevel(environment.cluster.image());
+        Optional<LogFailure> refusal = NoMetadata.refusal(environment.cluster.image());
         try {
             return refusal.isPresent()
                     ? CompletableFuture.failedFuture(new RefusedException(refusal.get()))
@@ -173,9 +173,6 @@ public final class TransactionService {
     private CompletableFuture<OpenWriterResponse> open(OpenWriterRequest request)
             throws RefusedException {
         GroupRules.check(request);
-        if (request.getStaged()) {
-            staged.requireLevel();
-        }
         if (request.getReplaces() != 0) {
             TransactionRules.checkId(request.getReplaces(), "replaces");
             environment.writes.requireOwn(request.getReplaces());

@@ -116,8 +116,8 @@ class ClusterQueriesTest {
         assertThat(cluster.getVersion().getIndex()).isEqualTo(api.view.image().version().index());
         assertThat(cluster.getActiveControllerId()).isEqualTo(1);
         assertThat(cluster.getControllerIdsList()).containsExactly(1, 3);
-        assertThat(cluster.getFeatureLevel()).isEqualTo(1);
-        assertThat(cluster.getMaxFeatureLevel()).as("what all support").isEqualTo(3);
+        assertThat(cluster.getFeatureLevel()).isEqualTo(FeatureLevel.MAX);
+        assertThat(cluster.getMaxFeatureLevel()).as("what all support").isEqualTo(FeatureLevel.MAX);
         assertThat(cluster.getBrokersList())
                 .extracting(BrokerSummary::getState)
                 .containsExactly(
@@ -256,21 +256,6 @@ class ClusterQueriesTest {
     void answersNotFoundForAnUnregisteredBroker() {
         assertThat(Failures.status(() -> describe(9)).getStatus().getCode())
                 .isEqualTo(Status.Code.NOT_FOUND);
-    }
-
-    /** An older controller finds no change in the request, and calls it invalid. */
-    @Test
-    void finalizingSaysThatTheActiveControllerIsTooOld() {
-        api.controller.willFail(Status.INVALID_ARGUMENT.asRuntimeException());
-        assertThat(
-                        StatusTranslator.fromException(
-                                        Failures.status(
-                                                () ->
-                                                        admin.finalizeFeatureLevel(
-                                                                FinalizeFeatureLevelRequest
-                                                                        .getDefaultInstance())))
-                                .map(LogFailure::error))
-                .contains(LogError.NODE_TOO_OLD);
     }
 
     @Test

@@ -69,7 +69,6 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.io.IOException;
@@ -619,10 +618,6 @@ class GroupServiceTest {
         return GroupServiceGrpc.newFutureStub(channel).withDeadlineAfter(30, TimeUnit.SECONDS);
     }
 
-    private void allowLeases() {
-        cluster.apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_LEASES));
-    }
-
     /** Returns a request with one member, which owns both partitions and some that do not exist. */
     private static LeaseGroupRequest.Builder lease() {
         LeaseGroupRequest.Builder request =
@@ -669,7 +664,6 @@ class GroupServiceTest {
 
     @Test
     void aLeasedGroupShowsWhatItsHolderReports() throws Exception {
-        allowLeases();
         cleanUps.add(forward()::shutdownNow);
         GroupServiceFutureStub stub = stub();
         LeaseGroupResponse lease = stub.leaseGroup(lease().build()).get();
@@ -717,7 +711,6 @@ class GroupServiceTest {
 
     @Test
     void aLeaseIsAnsweredOnceCommittedAndSurvivesAFailover() throws Exception {
-        allowLeases();
         GroupServiceFutureStub stub = stub();
         leader.holdCommits();
         var taken = stub.leaseGroup(lease().build());
@@ -742,7 +735,6 @@ class GroupServiceTest {
 
     @Test
     void aLeaseEndsOnAnOtherwiseIdleCoordinator() throws Exception {
-        allowLeases();
         GroupServiceFutureStub stub = stub();
         long lease = stub.leaseGroup(lease().build()).get().getLease();
 
@@ -753,25 +745,7 @@ class GroupServiceTest {
     }
 
     @Test
-    void leasesAndRewindsNeedTheirFeatureLevel() throws Exception {
-        cluster.apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_LEASES - 1));
-        GroupServiceFutureStub stub = stub();
-
-        assertThat(
-                        List.of(
-                                refusal(stub.leaseGroup(lease().build())),
-                                refusal(stub.commit(rewind(0, 1))),
-                                refusal(
-                                        stub.commit(
-                                                rewind(7, 1).toBuilder()
-                                                        .setAllowRewind(false)
-                                                        .build()))))
-                .containsOnly("FEATURE_LEVEL_TOO_LOW");
-    }
-
-    @Test
     void invalidLeasesAndRewindsAreRefused() throws Exception {
-        allowLeases();
         GroupServiceFutureStub stub = stub();
         LeasedMember member = lease().getMembers(0);
         LeasedMember.Builder longLabel = member.toBuilder();

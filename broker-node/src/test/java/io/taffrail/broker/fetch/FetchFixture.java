@@ -31,6 +31,8 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -86,7 +88,9 @@ final class FetchFixture implements AutoCloseable {
             ServingPath path,
             ServerInterceptor... interceptors) {
         this.directory = directory;
-        cluster.apply(TestImages.broker(BROKER_ID, "broker-three"));
+        cluster.apply(
+                new MetadataChange.FeatureLevelChanged(FeatureLevel.MAX),
+                TestImages.broker(BROKER_ID, "broker-three"));
         methods =
                 new FetchMethods(
                         new FetchEnvironment(

@@ -20,6 +20,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
@@ -59,7 +60,7 @@ class FetchSlotZeroTest {
         assertThat(first.getOpened().getPartitionCount()).isEqualTo(4);
         assertThat(first.getOpened().getMaxBatchBytes()).isEqualTo(1 << 20);
         assertThat(first.getOpened().getIdleIntervalMs()).isEqualTo(60_000);
-        assertThat(first.getOpened().getFeatureLevel()).isEqualTo(1);
+        assertThat(first.getOpened().getFeatureLevel()).isEqualTo(FeatureLevel.MAX);
         assertThat(first.getOpened().getNext().getOffset()).isEqualTo(1);
         assertThat(first.getOpened().getNext().getLeaderEpoch()).isEqualTo(1);
         assertThat(first.getHighWatermark()).isEqualTo(2);

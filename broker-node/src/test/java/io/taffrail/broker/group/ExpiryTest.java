@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.group.GroupDriver.Connection;
 import io.taffrail.model.LogError;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +26,6 @@ class ExpiryTest {
 
     @BeforeEach
     void storePositions() {
-        group.featureLevel(FeatureLevel.UNREAD_TOPICS);
         commit(orders, 5, false);
         commit(bills, 5, false);
     }
@@ -121,14 +119,6 @@ class ExpiryTest {
 
         assertThat(after(29)).hasSize(2);
         assertThat(after(1)).containsExactly(orders);
-    }
-
-    @Test
-    void anUnreadTopicStaysBelowItsFeatureLevel() {
-        group.featureLevel(FeatureLevel.UNREAD_TOPICS - 1);
-        group.join("~m", "orders");
-
-        assertThat(after(40)).hasSize(2);
     }
 
     @Test

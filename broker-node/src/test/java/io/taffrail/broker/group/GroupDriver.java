@@ -116,10 +116,6 @@ final class GroupDriver {
         return id;
     }
 
-    void featureLevel(int level) {
-        change(new MetadataChange.FeatureLevelChanged(level));
-    }
-
     void change(MetadataChange change) {
         image = image.apply(change);
         decide(new Event.MetadataChanged(image, false));

@@ -4,8 +4,8 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.TopicId;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** Tests of topics that are created while a group that starts at the end has no member (G7). */
@@ -28,21 +28,24 @@ class KnownTopicsTest {
 
     @Test
     void anAwaitedTopicIsReadFromItsFirstRecordButAnotherOneIsNot() {
-        group.featureLevel(FeatureLevel.GROUP_NAMES);
         runMember("orders");
         assertThat(startInNewTopic("orders")).isEqualTo(GroupStart.EARLIEST);
         assertThat(startInNewTopic("bills")).isEqualTo(LATEST);
     }
 
     @Test
-    void anIdleGroupLearnsItsTopicsWhenTheUpgradeIsFinalized() {
-        group.featureLevel(FeatureLevel.GROUP_NAMES - 1);
+    void anIdleGroupOfFormat2LearnsItsTopicsFromItsNextCoordinator() {
         TopicId first = group.topic("orders", 1);
         runMember("orders");
+        GroupEntry stored = group.state.group(GroupDriver.GROUP).orElseThrow();
+        group.log.add(
+                new GroupRecord.OfGroup(GroupDriver.GROUP, Optional.of(stored.knowing(List.of()))));
+        group.failOver();
         assertThat(group.state.group(GroupDriver.GROUP).orElseThrow().knownTopics()).isEmpty();
 
-        group.featureLevel(FeatureLevel.GROUP_NAMES);
+        group.topic("bills", 1); // any confirmed image
         group.deleteTopic(first);
+
         assertThat(startInNewTopic("orders")).isEqualTo(GroupStart.EARLIEST);
     }
 }

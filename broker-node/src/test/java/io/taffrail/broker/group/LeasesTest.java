@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.group.GroupDriver.Connection;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -253,7 +252,6 @@ class LeasesTest {
 
     @Test
     void aHandoverProtectsTheGroupAndReachesOneNextHolder() {
-        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
         Handover state = new Handover("members", 45_000, 1);
         long former = handOver(state);
         group.failOver();
@@ -286,7 +284,6 @@ class LeasesTest {
 
     @Test
     void theNewestStateOutlastsHoldersThatFallSilent() {
-        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
         long lease = take("a");
         store(lease, "newer", 2);
         group.failOver();
@@ -308,7 +305,6 @@ class LeasesTest {
 
     @Test
     void aStateWithoutRoomLeavesNoEarlierOne() {
-        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
         GroupLimits limits = new GroupLimits(1 << 20);
         long lease = take("a");
         store(lease, "small", 1);
@@ -321,17 +317,9 @@ class LeasesTest {
 
     @Test
     void aHandoverEndsWithItsTime() {
-        group.featureLevel(FeatureLevel.KAFKA_GROUPS);
         handOver(new Handover("members", 45_000, 1));
         group.pass(45_000);
         assertThat(commit(0, 1)).isEmpty();
-    }
-
-    @Test
-    void aHandoverNeedsItsFeatureLevel() {
-        group.featureLevel(FeatureLevel.KAFKA_GROUPS - 1);
-        handOver(new Handover("members", 45_000, 1));
-        assertThat(inherited("b")).isEmpty();
     }
 
     @Test

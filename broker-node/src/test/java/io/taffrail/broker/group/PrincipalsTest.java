@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.group.GroupDriver.Connection;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -37,7 +36,6 @@ class PrincipalsTest {
     @ParameterizedTest
     @ValueSource(strings = {"~generated", "named"})
     void aMemberIsBoundWhileItIsConnectedDisconnectedOrMissing(String id) {
-        group.featureLevel(FeatureLevel.GROUP_NAMES);
         Connection owner = join(id, OWN, List.of());
         assertIsBound(id, owner);
         group.disconnect(owner);
@@ -48,20 +46,7 @@ class PrincipalsTest {
     }
 
     @Test
-    void principalsAreStoredWhenTheUpgradeIsFinalized() {
-        group.featureLevel(FeatureLevel.GROUP_NAMES - 1);
-        Connection owner = join("~m", OWN, List.of());
-        assertIsBound("~m", owner);
-        assertThat(group.state.table().claim(GroupDriver.GROUP, orders).flatMap(Claim::principal))
-                .isEmpty();
-
-        group.featureLevel(FeatureLevel.GROUP_NAMES);
-        group.failOver();
-        assertIsBound("~m", owner);
-    }
-
-    @Test
-    void aMemberMovesBetweenBrokersThatNameItsPrincipalAndOlderOnes() {
+    void aMemberMovesBetweenBrokersThatNameItsPrincipalAndOthers() {
         Connection first = join("~m", Optional.empty(), List.of());
         assertThat(group.commit(first.progress(orders, 1), OWN)).isEmpty();
         assertIsBound("~m", join("~m", OWN, first.list()));

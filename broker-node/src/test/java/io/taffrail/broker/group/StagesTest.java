@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.ReportedShare;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.BackupPoint;
@@ -28,7 +27,6 @@ class StagesTest {
 
     @BeforeEach
     void begin() {
-        driver.featureLevel(FeatureLevel.STAGED_WRITERS);
         input = new PartitionId(driver.topic("input", 1), 0);
         open(WRITER, NAME);
         driver.ask(new StageEvent.Add(WRITER, NAME, List.of(new Stage.InGroup(GroupDriver.GROUP))));

@@ -4,9 +4,7 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.LogError;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Optional;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -16,11 +14,6 @@ class WriterNamesTest {
     private static final String GROUP = GroupDriver.GROUP;
 
     private final GroupDriver group = new GroupDriver();
-
-    @BeforeEach
-    void finalizeUpgrade() {
-        group.featureLevel(FeatureLevel.WRITER_OWNERS);
-    }
 
     private static WriterTerms terms(long replaces, String principal, long instance) {
         return new WriterTerms(GROUP, "only", replaces, "", 1, Optional.of(principal), instance);
@@ -140,16 +133,5 @@ class WriterNamesTest {
 
         assertThat(group.state.table().writers().find(1).flatMap(WriterEntry::closedCause))
                 .contains("TIMEOUT");
-    }
-
-    @Test
-    void aClusterThatIsNotFinalizedStoresNothingNew() {
-        GroupDriver older = new GroupDriver();
-        older.featureLevel(FeatureLevel.WRITER_OWNERS - 1);
-
-        older.decide(new Event.OpenWriter(2, terms(1, "shop", 77)));
-
-        assertThat(older.state.table().writers().find(2).map(WriterEntry::terms))
-                .contains(new WriterTerms(GROUP, "only", 1, "", 1));
     }
 }

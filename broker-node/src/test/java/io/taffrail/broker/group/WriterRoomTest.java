@@ -4,7 +4,6 @@ package io.taffrail.broker.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.ConfirmedShare;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -25,7 +24,6 @@ class WriterRoomTest {
 
     @BeforeEach
     void limit() {
-        group.featureLevel(FeatureLevel.WRITER_OWNERS);
         group.room = new Room(LIMITS, 0, 0, 0);
     }
 

@@ -28,7 +28,6 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.testsupport.SimulatedClock;
 import java.io.IOException;
@@ -58,7 +57,6 @@ class FaultReporterTest {
     private Server controller;
     private ControllerChannels channels;
     private FaultReporter reporter;
-    private volatile int featureLevel = FeatureLevel.MAX;
 
     /** Report that the controller has received, and not answered yet. */
     private record Call(
@@ -93,7 +91,7 @@ class FaultReporterTest {
                 new ControllerChannels(
                         Map.of(1, new HostPort("127.0.0.1", controller.getPort())),
                         new NettyChannelFactory());
-        reporter = new FaultReporter(1, channels, timer, Clock.SYSTEM, () -> featureLevel);
+        reporter = new FaultReporter(1, channels, timer, Clock.SYSTEM);
     }
 
     @AfterEach
@@ -130,20 +128,6 @@ class FaultReporterTest {
         awaitAllReported();
     }
 
-    /** A controller of the released build would take this replica for damaged (I6). */
-    @Test
-    void aContradictionIsReportedOnceAllNodesCanReadIt() throws InterruptedException {
-        featureLevel = FeatureLevel.CONTRADICTIONS - 1;
-        report(ReplicaFault.CONTRADICTS);
-        assertThat(reporter.allReported()).isTrue();
-        featureLevel = FeatureLevel.CONTRADICTIONS;
-        report(ReplicaFault.CONTRADICTS);
-        Call call = next();
-        assertThat(call.fault()).isEqualTo(ReplicaFault.CONTRADICTS);
-        assertThat(calls).isEmpty();
-        call.succeed();
-    }
-
     /** gRPC throws an Error if it has no direct memory for a request. */
     @Test
     void aReportThatMetAnErrorIsMadeAgain() throws InterruptedException {
@@ -152,7 +136,7 @@ class FaultReporterTest {
                         Map.of(1, new HostPort("127.0.0.1", controller.getPort())),
                         address -> new FailingAtFirst(new NettyChannelFactory().open(address)));
         try {
-            reporter = new FaultReporter(1, failing, timer, Clock.SYSTEM, () -> featureLevel);
+            reporter = new FaultReporter(1, failing, timer, Clock.SYSTEM);
             report(ReplicaFault.CORRUPT);
             next().succeed();
             awaitAllReported();
@@ -262,7 +246,7 @@ class FaultReporterTest {
     @Test
     void theOperatorSeesRepairedDamageForADay() {
         SimulatedClock clock = new SimulatedClock();
-        reporter = new FaultReporter(1, channels, timer, clock, () -> featureLevel);
+        reporter = new FaultReporter(1, channels, timer, clock);
         report(ReplicaFault.SUSPECT);
         assertThat(reporter.recentDamage().notice()).isEmpty();
 

@@ -74,14 +74,6 @@ class PeerReachTest {
     }
 
     @Test
-    void doesNotWaitForAnOlderBroker() throws IOException {
-        serve("two");
-
-        assertThat(reach.check()).as("the check that asks").isPresent();
-        assertThat(reach.check()).isEmpty();
-    }
-
-    @Test
     void doesNotWaitForAFencedBrokerNorAgainAfterItsReturn() {
         assertThat(reach.check()).isPresent();
 

@@ -3,7 +3,6 @@ package io.taffrail.broker.partition;
 
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -38,10 +37,6 @@ final class LeaderScript {
     private long nextSubscription;
 
     private final class Members implements ClusterMembers {
-        @Override
-        public int featureLevel() {
-            return FeatureLevel.MAX;
-        }
 
         @Override
         public OptionalLong brokerEpoch(int brokerId) {
@@ -169,7 +164,7 @@ final class LeaderScript {
                 end,
                 OptionalInt.empty(),
                 0,
-                OptionalLong.empty());
+                1);
     }
 
     LeaderScript open(int brokerId, long end) {

@@ -30,6 +30,8 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.testsupport.TestImages;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -76,7 +78,9 @@ final class ProduceFixture {
     ProduceFixture(Path directory, ProduceLimits limits) {
         this.directory = directory;
         this.worker = new GatedExecutor(workers);
-        cluster.apply(TestImages.broker(BROKER_ID, "broker-3"));
+        cluster.apply(
+                new MetadataChange.FeatureLevelChanged(FeatureLevel.MAX),
+                TestImages.broker(BROKER_ID, "broker-3"));
         forwarding = new Forwarding(peers, cluster, timer, worker, Clock.SYSTEM);
         ProduceServices services =
                 new ProduceServices(

@@ -25,6 +25,7 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
 import io.taffrail.model.batch.Compression;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -77,7 +78,7 @@ class ProduceStreamTest {
         assertThat(opened.getMaxBatchBytes()).isEqualTo(1 << 20);
         assertThat(opened.getMaxInFlight()).isEqualTo(32);
         assertThat(opened.getIdleIntervalMs()).isEqualTo(30_000);
-        assertThat(opened.getFeatureLevel()).isEqualTo(1);
+        assertThat(opened.getFeatureLevel()).isEqualTo(FeatureLevel.MAX);
         assertThat(opened.hasNext()).isFalse();
         assertThat(client.ack().getBaseOffset()).isZero();
         assertThat(fixture.partitions.queries())

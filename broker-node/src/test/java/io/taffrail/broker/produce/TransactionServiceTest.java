@@ -12,13 +12,7 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.DecideTransaction;
 import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.internal.v1.WriterResponse;
-import io.taffrail.api.v1.AbortTransactionRequest;
-import io.taffrail.api.v1.AppendRequest;
-import io.taffrail.api.v1.CloseWriterRequest;
-import io.taffrail.api.v1.DescribeWritersRequest;
-import io.taffrail.api.v1.ListTransactionsRequest;
 import io.taffrail.api.v1.OpenWriterRequest;
-import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
@@ -34,8 +28,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.ReportedShare;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.MetadataChange;
-import io.taffrail.model.cluster.MetadataVersion;
+import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -51,8 +44,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Refusals of a broker that need a state which real clusters are slow to reach. */
 class TransactionServiceTest {
@@ -105,14 +96,6 @@ class TransactionServiceTest {
         fixture.close();
     }
 
-    private void setLevel(int level) {
-        fixture.cluster.set(
-                fixture.cluster
-                        .image()
-                        .apply(new MetadataChange.FeatureLevelChanged(level))
-                        .at(new MetadataVersion(1, level)));
-    }
-
     private TransactionServiceGrpc.TransactionServiceBlockingStub stub() {
         return TransactionServiceGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(30, TimeUnit.SECONDS);
@@ -122,89 +105,18 @@ class TransactionServiceTest {
         return StatusTranslator.fromException(catchThrowable(call)).orElseThrow();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void allCallsAndAWritersRecordsNeedFeatureLevel3(int level) {
-        setLevel(level);
-        FakePartitionLeader leader = fixture.lead(0);
-        TransactRequest transact =
-                TransactRequest.newBuilder()
-                        .setWriter(WRITER)
-                        .addRecords(
-                                TopicRecords.newBuilder()
-                                        .setTopic("orders")
-                                        .setPartition(0)
-                                        .addRecords(ProduceFixture.newRecord("v")))
-                        .build();
-        ProduceClient stream = fixture.produce().open(1, 0);
-        stream.opened(1);
-        stream.batches(1, TestBatches.batch(WRITER.getProducerId(), 0, 0, "v"));
+    @Test
+    void aBrokerWithoutMetadataLetsTheClientRetry() {
+        fixture.cluster.set(MetadataImage.EMPTY);
+        OpenWriterRequest open = OpenWriterRequest.newBuilder().setGroupId("g").build();
 
-        assertThat(
-                        List.of(
-                                refusal(
-                                        () ->
-                                                stub().openWriter(
-                                                                OpenWriterRequest.newBuilder()
-                                                                        .setGroupId("g")
-                                                                        .build())),
-                                refusal(() -> stub().transact(transact)),
-                                refusal(
-                                        () ->
-                                                stub().closeWriter(
-                                                                CloseWriterRequest.newBuilder()
-                                                                        .setWriter(WRITER)
-                                                                        .build())),
-                                refusal(
-                                        () ->
-                                                stub().listTransactions(
-                                                                ListTransactionsRequest
-                                                                        .getDefaultInstance())),
-                                refusal(
-                                        () ->
-                                                stub().describeWriters(
-                                                                DescribeWritersRequest.newBuilder()
-                                                                        .setGroupId("g")
-                                                                        .build())),
-                                refusal(
-                                        () ->
-                                                stub().abortTransaction(
-                                                                AbortTransactionRequest.newBuilder()
-                                                                        .setWriter(WRITER)
-                                                                        .build())),
-                                refusal(
-                                        () ->
-                                                fixture.stub()
-                                                        .append(
-                                                                AppendRequest.newBuilder()
-                                                                        .setTopic("orders")
-                                                                        .setPartition(0)
-                                                                        .setProducerId(
-                                                                                WRITER
-                                                                                        .getProducerId())
-                                                                        .addRecords(
-                                                                                ProduceFixture
-                                                                                        .newRecord(
-                                                                                                "v"))
-                                                                        .build())),
-                                stream.closedFor(1)))
-                .allSatisfy(
-                        why -> {
-                            assertThat(why.error()).isEqualTo(LogError.FEATURE_LEVEL_TOO_LOW);
-                            assertThat(why.metadata()).containsEntry("required", "3");
-                            assertThat(why.message()).contains("taffrail cluster finalize");
-                        });
-        assertThat(leader.logEndOffset()).isZero();
+        assertThat(refusal(() -> stub().openWriter(open)).error())
+                .isEqualTo(LogError.LEADER_UNKNOWN);
         assertThat(asked).isEmpty();
-
-        setLevel(3);
-        var unused = stub().transact(transact);
-        assertThat(leader.logEndOffset()).isOne();
     }
 
     @Test
     void sharesOfMoreThanOneGibibyteTogetherAreAborted() {
-        setLevel(3);
         fixture.lead(0).setShares(new ShareOf(1 << 29));
         FakePartitionLeader second = fixture.lead(1);
 

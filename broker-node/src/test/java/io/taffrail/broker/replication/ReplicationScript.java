@@ -150,10 +150,6 @@ final class ReplicationScript {
         tell(controller.shortLog(endOffset));
     }
 
-    void featureLevel(int level) throws IOException {
-        tell(controller.featureLevel(level));
-    }
-
     void minIsr(int minIsr) throws IOException {
         tell(controller.minIsr(minIsr));
     }

@@ -143,10 +143,6 @@ final class ScriptController {
         return changed();
     }
 
-    List<MetadataChange> featureLevel(int level) {
-        return change(new MetadataChange.FeatureLevelChanged(level));
-    }
-
     List<MetadataChange> minIsr(int newMinIsr) {
         minIsr = newMinIsr;
         return changed();

@@ -23,7 +23,6 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchBuilder;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -86,13 +85,7 @@ class SlowDiskTest {
         channels =
                 new ControllerChannels(
                         Map.of(1, new HostPort("127.0.0.1", 1)), new NettyChannelFactory());
-        faults =
-                new FaultReporter(
-                        BROKER,
-                        channels,
-                        process.executor("reports"),
-                        clock,
-                        () -> FeatureLevel.MAX);
+        faults = new FaultReporter(BROKER, channels, process.executor("reports"), clock);
         directory =
                 DataDirectory.open(disk, Path.of("/data"), BROKER, new SimulatedMachine(), clock);
         replicas =

@@ -10,7 +10,6 @@ import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +38,6 @@ class UnfinishedCopyTest {
                                 "delete.retention.ms",
                                 "0"));
         script.invariants().compacts();
-        script.featureLevel(FeatureLevel.CONTINUED_COPIES);
         script.assign(1, 2, 3);
         script.elect(1, 1, 2);
         produce("a=1", "gone=deleted", "b=2", "c=3", "d=4", "e=5");
@@ -93,15 +91,6 @@ class UnfinishedCopyTest {
 
         assertThat(values(NEW)).isEqualTo(values(1));
         assertThat(script.broker(NEW).reports()).isEmpty();
-    }
-
-    @Test
-    void p22ACopyBeginsAgainWhileOlderBrokersMayTakePart() throws IOException {
-        script.featureLevel(FeatureLevel.CONTINUED_COPIES - 1);
-        deleteWithoutThird();
-        beginCopy();
-
-        assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
     }
 
     @Test

@@ -31,9 +31,7 @@ class JobsTest {
     private QueueDriver driver = begin(false, 64 << 20);
 
     private static QueueDriver begin(boolean ordered, long memoryBytes) {
-        QueueDriver driver = new QueueDriver(QueueDriver.settings(ordered, 3, 0, 40), memoryBytes);
-        driver.allowSchedules();
-        return driver;
+        return new QueueDriver(QueueDriver.settings(ordered, 3, 0, 40), memoryBytes);
     }
 
     private void schedule(int count, long delayMs) {
@@ -76,16 +74,6 @@ class JobsTest {
         assertThat(worker.offsets()).containsExactly(10_000L);
         assertThat(driver.queue().figures().delayed()).isEqualTo(10_000);
         assertThat(driver.memory.usedBytes() - before).isLessThan(10 * 10_000);
-    }
-
-    @Test
-    void belowTheFeatureLevelTheyAreOpenTasks() {
-        driver = new QueueDriver(QueueDriver.settings(false, 3, 0, 40), 64 << 20);
-        driver.join(1);
-        schedule(3, HOUR_MS);
-
-        assertThat(driver.queue().figures().delayed()).isEqualTo(3);
-        assertThat(driver.log).noneMatch(QueueRecord.OfRange.class::isInstance);
     }
 
     @Test
@@ -137,7 +125,6 @@ class JobsTest {
     @Test
     void aCancelledJobThatHangsCostsTheNextOneNoAttempt() {
         driver = new QueueDriver(QueueDriver.settings(true, 1, 0, 40), 64 << 20);
-        driver.allowSchedules();
         driver.join(2);
         driver.append(KEY, KEY);
         take(Action.CANCEL, driver.topic, 0);
@@ -412,14 +399,17 @@ class JobsTest {
     }
 
     @Test
-    void theHistoryBeginsWithTheFeatureLevelAndSuccessesWriteNothingToIt() {
-        driver = new QueueDriver(QueueDriver.settings(false, 3, 0, 40), 64 << 20);
+    void aQueueOfFormat4BeginsItsHistoryAndSuccessesWriteNothingToIt() {
         Client worker = driver.join(1);
         driver.append(0);
         worker.settle(new Outcome.Reject("no"));
-        assertThat(driver.log).noneMatch(QueueRecord.OfHistoryStart.class::isInstance);
+        driver.log.removeIf(
+                record ->
+                        record instanceof QueueRecord.OfHistoryStart
+                                || record instanceof QueueRecord.OfEndings
+                                || record instanceof QueueRecord.OfLinks);
 
-        driver.allowSchedules();
+        driver.failOver();
         driver.append(0);
         worker.settle(DONE);
 

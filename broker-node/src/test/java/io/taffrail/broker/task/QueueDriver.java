@@ -87,7 +87,6 @@ final class QueueDriver {
     private long ms;
     private long streams;
     private int epoch;
-    private boolean allowsSchedules;
 
     QueueDriver(QueueSettings settings, long memoryBytes) {
         memory = new QueueMemory(memoryBytes);
@@ -108,12 +107,6 @@ final class QueueDriver {
                 OptionalLong.of(TIMEOUT_MS),
                 delayMs,
                 maxOpen);
-    }
-
-    /** Raises the feature level. */
-    void allowSchedules() {
-        allowsSchedules = true;
-        queue().allowSchedules();
     }
 
     TaskQueue queue() {
@@ -176,7 +169,6 @@ final class QueueDriver {
         reads.clear();
         waitEnds.clear();
         queues = Queues.begin(table, new Grant(++epoch, 0), memory, now());
-        queues.find(QUEUE).filter(any -> allowsSchedules).ifPresent(TaskQueue::allowSchedules);
     }
 
     /** Carries out decisions until nothing changes. */

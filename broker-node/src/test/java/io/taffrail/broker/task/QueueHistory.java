@@ -193,7 +193,6 @@ final class QueueHistory {
     }
 
     private void follow() {
-        operator.ifPresent(any -> queue().allowSchedules());
         queue().follow(
                         partitions.stream().map(each -> each.id).toList(),
                         List.of(deadTopic.id),

@@ -87,7 +87,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
                         Runnable::run,
                         new DiskReserve(files, parent, Clock.SYSTEM, 0),
                         LogListener.NONE,
-                        new ProducerLimit(ProducerLimit.auto(), () -> true));
+                        new ProducerLimit(ProducerLimit.auto(), true));
         try {
             return new FakePartitionLeader(
                     PartitionLog.open(

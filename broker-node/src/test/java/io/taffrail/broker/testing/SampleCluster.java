@@ -6,6 +6,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataChange.BrokerChanged;
 import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
@@ -29,7 +30,10 @@ public final class SampleCluster {
     private SampleCluster() {}
 
     public static MetadataImage withBrokers(int... brokerIds) {
-        MetadataImage image = MetadataImage.EMPTY.at(new MetadataVersion(1, 1));
+        MetadataImage image =
+                MetadataImage.EMPTY
+                        .apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.MAX))
+                        .at(new MetadataVersion(1, 1));
         for (int brokerId : brokerIds) {
             image = image.apply(new BrokerChanged(broker(brokerId)));
         }
@@ -89,7 +93,7 @@ public final class SampleCluster {
                 Optional.of("rack-" + id),
                 List.of(new BrokerEntry.Directory(directoryId(id), false)),
                 1,
-                id + 2,
+                FeatureLevel.MAX + id - 1,
                 "test",
                 1_700_000_000_123L,
                 false,

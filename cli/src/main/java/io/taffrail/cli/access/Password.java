@@ -8,11 +8,9 @@ import io.taffrail.api.transport.SecretFile;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.model.access.Mechanism;
 import io.taffrail.model.access.UserChange;
 import io.taffrail.model.access.Verifier;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -97,14 +95,7 @@ public final class Password {
                 ScramFunctions.serverKey(scram, salted));
     }
 
-    /** Returns the id of a cluster that can store users. Older nodes would ignore them. */
-    public static String clusterIdOf(Admin admin) throws CommandFailedException {
-        ClusterDescription cluster = TaffrailClient.await(admin.describeCluster());
-        if (cluster.featureLevel() < FeatureLevel.USERS) {
-            throw new CommandFailedException(
-                    "users need feature level %d, but the cluster has %d: upgrade all nodes, and run 'taffrail cluster finalize'"
-                            .formatted(FeatureLevel.USERS, cluster.featureLevel()));
-        }
-        return cluster.clusterId();
+    public static String clusterIdOf(Admin admin) {
+        return TaffrailClient.await(admin.describeCluster()).clusterId();
     }
 }

@@ -26,17 +26,14 @@ public final class ProtoJson {
     private static final JsonFactory JSON = new JsonFactory();
     private static final String STATUS = "google.rpc.Status";
 
-    /**
-     * Fields that are no part of a result. Released builds would also refuse a plan with topic ids
-     * in {@code cluster reassign --file}.
-     */
+    /** Fields that are no part of a result. */
     private static final Set<String> LEFT_OUT =
             Set.of(
                     "taffrail.v1.DescribeGroupResponse.next_page_token",
                     "taffrail.v1.GroupPosition.grant",
                     "taffrail.v1.PartitionRef.topic_id");
 
-    /** Messages that released builds print with zeros if they are absent. */
+    /** Messages that are printed with zeros if they are absent. */
     private static final Set<String> ALSO_IF_ABSENT =
             Set.of("taffrail.v1.GroupPosition.position", "taffrail.v1.ReplicaProgress.lag_time");
 

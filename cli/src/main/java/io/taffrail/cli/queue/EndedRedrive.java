@@ -20,11 +20,6 @@ final class EndedRedrive {
         String text =
                 "warning: this ends a redrive, so up to %d unfinished records are dead letters again"
                         .formatted(returning - finished);
-        String repeated =
-                finished <= 0
-                        ? ""
-                        : ". Below feature level 5, so are up to %d finished ones"
-                                .formatted(finished);
-        return returning == 0 ? Optional.empty() : Optional.of(text + repeated);
+        return returning == 0 ? Optional.empty() : Optional.of(text);
     }
 }

@@ -21,32 +21,22 @@ record BalanceReport(Reply<ReassignmentPlan> reply, Streams streams) {
             table.writeTo(streams.out());
             streams.out().write('\n');
         }
-        if (!plan().brokers().isEmpty()) {
-            brokers().writeTo(streams.out());
-        }
+        brokers().writeTo(streams.out());
         summarize();
     }
 
-    /**
-     * Shows the plan as JSON. By default it has no further fields, because {@code --file} of
-     * released builds refuses them.
-     */
+    /** Shows the plan as JSON. By default it has only the fields that {@code --file} needs. */
     void showAsJson(boolean withBytes) throws IOException {
         ProtoJson.printWithout(
                 streams.out(), reply, withBytes ? Set.of() : Set.of("brokers", "warnings"));
-        if (!withBytes && !plan().brokers().isEmpty()) {
+        if (!withBytes) {
             brokers().lines().forEach(streams.err()::println);
         }
         summarize();
     }
 
-    /** Says what the plan did not know or could not do. */
+    /** Says what the plan could not do. */
     void warn() {
-        if (plan().brokers().isEmpty()) {
-            streams.err()
-                    .println(
-                            "warning: the plan ignores sizes and free disk space, because a node runs an older version");
-        }
         plan().warnings().forEach(warning -> streams.err().println("warning: " + warning));
     }
 

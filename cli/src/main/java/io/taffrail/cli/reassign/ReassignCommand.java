@@ -80,8 +80,7 @@ public final class ReassignCommand implements Callable<Integer> {
     @Option(
             names = "--with-bytes",
             description =
-                    "Add each broker's bytes and the warnings to the JSON of --balance --dry-run."
-                            + " Version 1.0.0 cannot read such a plan with --file.")
+                    "Add each broker's bytes and the warnings to the JSON of --balance --dry-run.")
     private boolean withBytes;
 
     @Option(

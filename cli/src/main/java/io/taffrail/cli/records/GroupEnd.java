@@ -8,8 +8,6 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupProgress;
-import io.taffrail.client.admin.ListedOffset;
-import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.model.LogError;
 import java.time.Duration;
@@ -22,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * End of {@code consume --group --until-end}: the whole group has passed the offsets at which the
@@ -44,29 +41,7 @@ final class GroupEnd {
     /** Request in progress. It is not awaited, because records must flow while a leader is away. */
     private Optional<CompletableFuture<Answer>> asked = Optional.empty();
 
-    /** State of the topic, then its stable offsets, then the group, read in this order. */
-    private record Answer(
-            TopicDescription topic,
-            Map<PartitionRef, ListedOffset> stableOffsets,
-            GroupDescription group) {
-
-        /**
-         * Returns whether the group has no records left before {@code end}. Its position may stay
-         * before markers and aborted records for ever. The lag is not enough, because brokers of an
-         * earlier version also report none at an open transaction.
-         */
-        boolean isDrained(GroupProgress progress, long end) {
-            long highWatermark =
-                    topic.partitions()
-                            .get(progress.partition().partition())
-                            .offsets()
-                            .map(log -> log.highWatermark().orElse(end))
-                            .orElse(end);
-            return progress.lagRecords().equals(OptionalLong.of(0))
-                    && stableOffsets.get(progress.partition()).offset().orElse(-1)
-                            >= Math.min(end, highWatermark);
-        }
-    }
+    private record Answer(TopicDescription topic, GroupDescription group) {}
 
     private GroupEnd(Admin admin, String groupId, String topic, Map<PartitionRef, Long> ends) {
         this.admin = admin;
@@ -127,31 +102,11 @@ final class GroupEnd {
             asked = Optional.empty();
         } else if (asked.isEmpty() && System.nanoTime() - askedNanos >= ASK_EVERY_NANOS) {
             askedNanos = System.nanoTime();
-            List<PartitionRef> partitions = List.copyOf(ends.keySet());
             asked =
                     Optional.of(
-                            admin.describeTopic(topic, true)
-                                    .thenCompose(found -> ask(found, partitions)));
+                            admin.describeTopic(topic, false)
+                                    .thenCombine(admin.describeGroup(groupId), Answer::new));
         }
-    }
-
-    /**
-     * Asks for the lag last. Otherwise a transaction could commit after a lag of 0, and before the
-     * stable offset is read.
-     */
-    private CompletableFuture<Answer> ask(TopicDescription found, List<PartitionRef> partitions) {
-        Map<PartitionRef, OffsetSpec> specs =
-                partitions.stream()
-                        .filter(each -> each.partition() < found.partitionCount())
-                        .collect(Collectors.toMap(each -> each, each -> OffsetSpec.stable()));
-        CompletableFuture<Map<PartitionRef, ListedOffset>> listed =
-                specs.isEmpty()
-                        ? CompletableFuture.completedFuture(Map.of())
-                        : admin.listOffsets(specs);
-        return listed.thenCompose(
-                stable ->
-                        admin.describeGroup(groupId)
-                                .thenApply(group -> new Answer(found, stable, group)));
     }
 
     private void take(CompletableFuture<Answer> done) {
@@ -164,7 +119,9 @@ final class GroupEnd {
 
             for (GroupProgress progress : answer.group().partitions()) {
                 Long end = ends.get(progress.partition());
-                if (end != null && (progress.offset() >= end || answer.isDrained(progress, end))) {
+                // A position may stay before markers and aborted records for ever.
+                boolean isDrained = progress.lagRecords().equals(OptionalLong.of(0));
+                if (end != null && (progress.offset() >= end || isDrained)) {
                     ends.remove(progress.partition());
                 }
             }

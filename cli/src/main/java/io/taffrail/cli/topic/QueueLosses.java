@@ -57,7 +57,7 @@ final class QueueLosses {
                             after,
                             after.expiredTotal() - queue.expiredTotal(),
                             isQuiet && queue.unreadExact(),
-                            lostLetters(queue, after),
+                            after.deadLettersExpiredTotal() - queue.deadLettersExpiredTotal(),
                             isQuiet && queue.deadLettersExact());
                 }
             }
@@ -67,13 +67,6 @@ final class QueueLosses {
 
     private static List<OptionalLong> ends(QueueDescription queue) {
         return queue.partitions().stream().map(QueueDescription.Partition::endOffset).toList();
-    }
-
-    /** Also compares the present letters, because a coordinator of version 1.0.0 has no total. */
-    private static long lostLetters(QueueDescription first, QueueDescription second) {
-        return Math.max(
-                second.deadLettersExpiredTotal() - first.deadLettersExpiredTotal(),
-                first.deadLetters().orElse(0) - second.deadLetters().orElse(Long.MAX_VALUE));
     }
 
     void warnOfDeletion() {
@@ -146,9 +139,7 @@ final class QueueLosses {
                     .map(queue -> TaffrailClient.await(admin.describeQueue(queue.queue())))
                     .toList();
         } catch (TaffrailException e) {
-            if (!e.code().equals("UNIMPLEMENTED")) { // such a cluster has no queues
-                failure = Optional.of(e.getMessage());
-            }
+            failure = Optional.of(e.getMessage());
             return List.of();
         }
     }

@@ -63,19 +63,22 @@ class ClusterCommandsTest {
     void finalizesAnUpgrade() throws IOException {
         assertThat(run("cluster", "describe").out())
                 .contains(
-                        "feature level 1\nfeature level %d is possible when all nodes are upgraded"
-                                .formatted(FeatureLevel.MAX));
+                        "feature level %d\nfeature level %d is possible when all nodes are upgraded"
+                                .formatted(FeatureLevel.MAX - 1, FeatureLevel.MAX));
         assertThat(run("cluster", "finalize", "--dry-run").err())
-                .isEqualTo("dry run: all nodes support feature level 2\n");
+                .isEqualTo("dry run: all nodes support feature level " + FeatureLevel.MAX + "\n");
         assertThat(run("cluster", "finalize").err())
-                .isEqualTo("the cluster is now at feature level 2\n");
+                .isEqualTo("the cluster is now at feature level " + FeatureLevel.MAX + "\n");
         assertThat(cluster.changes())
                 .containsExactly(
                         FinalizeFeatureLevelRequest.newBuilder().setValidateOnly(true).build(),
                         FinalizeFeatureLevelRequest.getDefaultInstance());
         assertThat(json("cluster", "finalize").get("raised").asBoolean()).isFalse();
         assertThat(run("cluster", "finalize").err())
-                .isEqualTo("nothing to do: the cluster is at feature level 2\n");
+                .isEqualTo(
+                        "nothing to do: the cluster is at feature level "
+                                + FeatureLevel.MAX
+                                + "\n");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.taffrail.api.v1.*;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.fake.FakeBroker;
 import io.taffrail.testsupport.fake.FakeCluster;
 import io.taffrail.testsupport.fake.FakePartition;
@@ -190,8 +191,8 @@ final class FakeAdminService extends FakeReassignments {
                                             MetadataVersion.newBuilder().setTerm(1).setIndex(20))
                                     .setActiveControllerId(0)
                                     .addControllerIds(0)
-                                    .setFeatureLevel(1)
-                                    .setMaxFeatureLevel(1)
+                                    .setFeatureLevel(FeatureLevel.SERVED)
+                                    .setMaxFeatureLevel(FeatureLevel.SERVED)
                                     .addAllBrokers(
                                             cluster.logs().brokers().stream()
                                                     .map(this::broker)
@@ -293,7 +294,7 @@ final class FakeAdminService extends FakeReassignments {
                                 .setLogBytes(5_000_000_000L)
                                 .setReplicaCount(3))
                 .setMinFeatureLevel(1)
-                .setMaxFeatureLevel(1)
+                .setMaxFeatureLevel(FeatureLevel.MAX - 1)
                 .setSoftwareVersion("0.1.0")
                 .setRegisterTime(
                         com.google.protobuf.Timestamp.newBuilder().setSeconds(1_700_000_000))

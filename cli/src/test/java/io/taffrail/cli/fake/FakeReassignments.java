@@ -41,6 +41,7 @@ import io.taffrail.api.v1.TransferControllerLeadershipResponse;
 import io.taffrail.api.v1.UnregisterBrokerRequest;
 import io.taffrail.api.v1.UnregisterBrokerResponse;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.fake.FakeCluster;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -317,7 +318,7 @@ class FakeReassignments extends AdminServiceGrpc.AdminServiceImplBase {
                 request,
                 () ->
                         FinalizeFeatureLevelResponse.newBuilder()
-                                .setFeatureLevel(2)
+                                .setFeatureLevel(FeatureLevel.MAX)
                                 .setRaised(cluster.changes().size() < 3)
                                 .build());
     }

@@ -123,8 +123,6 @@ class ReassignCommandsTest {
         assertThat(text.out())
                 .containsPattern("BYTES BEFORE +BYTES AFTER +TO COPY\\s+2 +100 +700 +600");
         assertThat(text.err()).contains("warning: broker 1 did not report");
-        assertThat(done("cluster", "reassign", "--balance", "--topic", "even").err())
-                .contains("warning: the plan ignores sizes");
 
         Cli.Result plain = done("cluster", "reassign", "--balance", "--dry-run", "-o", "json");
         assertThat(plain.out()).endsWith("\"movedReplicaCount\":2}\n");

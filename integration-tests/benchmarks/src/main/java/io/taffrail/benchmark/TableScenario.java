@@ -38,7 +38,7 @@ final class TableScenario implements Scenario {
         for (int segmentBytes : new int[] {settings.logBytes(), settings.logBytes() / 16}) {
             try (Workspace workspace = Workspace.in(settings.directory())) {
                 CompactionPolicy policy =
-                        new CompactionPolicy(0.5, Duration.ofMillis(Long.MAX_VALUE), true);
+                        new CompactionPolicy(0.5, Duration.ofMillis(Long.MAX_VALUE));
                 Table table =
                         new Table(
                                 workspace,

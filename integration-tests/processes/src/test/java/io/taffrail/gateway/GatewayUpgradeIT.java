@@ -2,7 +2,6 @@
 package io.taffrail.gateway;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -49,7 +48,6 @@ class GatewayUpgradeIT {
     @ParameterizedTest
     @MethodSource("io.taffrail.node.Release#toRun")
     void theGroupContinuesAfterEachStep(Release release, @TempDir Path folder) throws Exception {
-        assumeTrue(release.featureLevel() >= FeatureLevel.GROUP_LEASES);
         HostPort address = FreePorts.next();
         KafkaClients direct = new KafkaClients(Map.of("bootstrap.servers", address.toString()));
         try (NodeProcess node = NodeProcess.prepare(folder, "disk.reserve.bytes=0")) {

@@ -44,12 +44,12 @@ public enum Release {
 
     /** Returns whether the build has transactions, the journal and the Kafka gateway. */
     public boolean hasTransactions() {
-        return featureLevel >= FeatureLevel.TRANSACTIONS;
+        return featureLevel >= 3;
     }
 
     /** Returns whether the build has work queues, tiered topics and aborted ranges on disk. */
     public boolean hasQueuesAndTiers() {
-        return featureLevel >= FeatureLevel.QUEUES;
+        return featureLevel >= 4;
     }
 
     /** Returns the path of a file that was recorded from this build. */

@@ -4,32 +4,23 @@ package io.taffrail.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.cluster.BrokerEntry;
-import io.taffrail.model.cluster.DirectoryId;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaFault;
-import io.taffrail.model.cluster.StandIn;
 import io.taffrail.testsupport.Operation;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Random;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.stream.LongStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Disks that stalled or failed come back with their records and without an operator (P10, P18). */
 final class DiskReturnSimulationTest {
     private SimCluster cluster;
 
-    private void start(long seed, int brokers, int featureLevel) {
+    private void start(long seed, int brokers) {
         cluster = new SimCluster(seed, brokers == 1 ? SimOptions.ALONE : SimOptions.USUAL);
-        cluster.controllers().forEach(controller -> controller.formAt(featureLevel));
         cluster.start();
         pass(1);
     }
@@ -79,7 +70,7 @@ final class DiskReturnSimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void allDisksStallForFortySecondsAndContinue(int brokers) {
-        start(1, brokers, FeatureLevel.MIN);
+        start(1, brokers);
         cluster.brokers()
                 .forEach(each -> each.stall().begin(Duration.ofSeconds(40), Duration.ZERO));
 
@@ -94,19 +85,18 @@ final class DiskReturnSimulationTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1", "1, 2", "1, 3", "3, 1", "3, 2", "3, 3"})
-    void offlineDirectoriesReturnAtARestart(int brokers, int featureLevel) {
-        start(2, brokers, featureLevel);
+    @ValueSource(ints = {1, 3})
+    void offlineDirectoriesReturnAtARestart(int brokers) {
+        start(2, brokers);
         failAllDisks();
 
         requireWhole();
-        assertThat(cluster.image().featureLevel()).isEqualTo(featureLevel);
         assertThat(cluster.brokers()).allMatch(broker -> broker.lives() == 2);
     }
 
     @Test
     void aLogThatTheFailedDiskLostDoesNotReturnEmpty() throws IOException {
-        start(3, 1, FeatureLevel.MIN);
+        start(3, 1);
         SimBroker broker = cluster.brokers().get(0);
         Path log = broker.log(firstPartition()).orElseThrow().directory();
         failAllDisks();
@@ -123,7 +113,7 @@ final class DiskReturnSimulationTest {
 
     @Test
     void aBrokerWhoseDiskStillFailsIsNotReady() {
-        start(4, 1, FeatureLevel.MAX);
+        start(4, 1);
         SimBroker broker = cluster.brokers().get(0);
         failAllDisks();
         broker.disk()
@@ -139,35 +129,5 @@ final class DiskReturnSimulationTest {
 
     private PartitionEntry firstPartition() {
         return cluster.image().topic(SimCluster.TOPIC).orElseThrow().partition(0).orElseThrow();
-    }
-
-    @Test
-    void aReturnContinuesAfterCrashes() {
-        interruptReturn(1);
-    }
-
-    @Test
-    @Tag("soak")
-    void aReturnContinuesAfterCrashesForLong() {
-        LongStream.range(2, 80).forEach(this::interruptReturn);
-    }
-
-    private void interruptReturn(long seed) {
-        start(seed, 3, 1 + (int) (seed % 2));
-        failAllDisks();
-        DirectoryId directory = cluster.image().broker(0).orElseThrow().directories().get(0).id();
-        cluster.brokers().forEach(SimBroker::start);
-        await(() -> cluster.image().broker(0).orElseThrow().online(StandIn.of(directory)));
-
-        Random random = cluster.world().random();
-        cluster.world().scheduler().runFor(Duration.ofMillis(random.nextInt(600)));
-        cluster.nodes().stream().filter(node -> random.nextBoolean()).forEach(SimNode::kill);
-        cluster.nodes().forEach(SimNode::start);
-        cluster.disturb(
-                Set.of(SimFault.KILL, SimFault.PAUSE, SimFault.DELAY),
-                Duration.ofSeconds(4),
-                () -> false);
-
-        requireWhole();
     }
 }

@@ -43,7 +43,6 @@ public final class SimController extends SimNode {
     private final DirectoryId directoryId;
     private SimRaftDisk disk = new SimRaftDisk();
     private final ControllerSettings settings;
-    private int firstFeatureLevel = FeatureLevel.MAX;
     private Optional<ControllerServices> services = Optional.empty();
     private Optional<ControllerState> lastState = Optional.empty();
 
@@ -100,7 +99,7 @@ public final class SimController extends SimNode {
                                 .toList());
         made.attach(
                 new SimRaftMember(raft, id(), disk, world().scheduler(), started, made.events()),
-                firstFeatureLevel);
+                FeatureLevel.MAX);
         services = Optional.of(made);
     }
 
@@ -108,11 +107,6 @@ public final class SimController extends SimNode {
         return bug == PlantedBug.TORN_TAIL_TAKEN_FOR_HARMLESS
                 ? ServerInterceptors.intercept(service, new SwallowedReports())
                 : service;
-    }
-
-    /** Sets the feature level of the new cluster. Must be called before the first start. */
-    void formAt(int featureLevel) {
-        firstFeatureLevel = featureLevel;
     }
 
     /** Replaces its log by the first state of another cluster, while the process is down. */

@@ -34,7 +34,7 @@ final class AbortHistory {
     private record Written(TransactionId id, int sequence, boolean isMarker) {}
 
     final SimulatedDisk disk;
-    boolean onDisk = true;
+    private boolean onDisk = true;
     PartitionLog log;
 
     private final SimulatedClock clock = new SimulatedClock();
@@ -51,8 +51,15 @@ final class AbortHistory {
         open();
     }
 
+    /** Opens the log again: by its node, or as a tool does, which keeps all ranges in memory. */
+    void reopen(boolean byNode) throws IOException {
+        log.close();
+        onDisk = byNode;
+        open();
+    }
+
     void open() throws IOException {
-        limit = new ProducerLimit(10, () -> onDisk);
+        limit = new ProducerLimit(10, onDisk);
         log = open("log");
         written.tailMap(log.logEndOffset()).clear();
     }

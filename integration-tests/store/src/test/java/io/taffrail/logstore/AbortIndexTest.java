@@ -246,21 +246,21 @@ class AbortIndexTest {
     }
 
     @Test
-    void aLogKeepsTheReleasedFormatUntilItMayUseTheDisk() throws IOException {
+    void aLogKeepsFormat3UntilItsNodeOpensIt() throws IOException {
         AbortHistory history = history(SMALL, 0);
-        history.onDisk = false;
+        history.reopen(false);
         history.alternate(7);
         check(history, true);
         assertThat(history.files(AbortFile.SUFFIX)).isEmpty();
         assertThat(history.files(ProducerSnapshot.SUFFIX))
                 .allMatch(file -> history.disk.contents(file)[4] == 2);
 
-        history.onDisk = true;
+        history.reopen(true);
         history.log.rollIfTooOld();
 
         assertThat(history.files(AbortFile.SUFFIX)).isNotEmpty();
         history.alternate(20);
-        history.onDisk = false; // as a tool that opens the log without its node
+        history.reopen(false);
         check(history, true);
     }
 
@@ -284,7 +284,7 @@ class AbortIndexTest {
     @Test
     void recentEntriesLackWhatCompactionRemoved() throws IOException {
         AbortHistory history = history(SMALL, 0);
-        history.onDisk = false;
+        history.reopen(false);
         history.alternate(7);
         assertThat(history.log.readRecent(0, 2, LARGE)).isPresent();
 

@@ -35,8 +35,7 @@ final class CompactedTable {
                         .withSegmentBytes(SEGMENT_BYTES)
                         .withCompaction(DAY)
                         .withCompactionPolicy(
-                                new CompactionPolicy(
-                                        0.5, Duration.ofMillis(Long.MAX_VALUE), true)));
+                                new CompactionPolicy(0.5, Duration.ofMillis(Long.MAX_VALUE))));
     }
 
     private void open(LogConfig config) throws IOException {

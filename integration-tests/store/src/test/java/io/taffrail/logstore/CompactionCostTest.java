@@ -110,7 +110,7 @@ class CompactionCostTest {
         table.clock.advance(Duration.ofDays(3));
         table.restart();
         table.log.reconfigure(
-                table.log.config().withCompactionPolicy(new CompactionPolicy(0.5, MINUTE, true)));
+                table.log.config().withCompactionPolicy(new CompactionPolicy(0.5, MINUTE)));
         changeEverySegment();
         table.compactAfter(MINUTE);
         assertThat(table.records()).hasSize(KEYS);

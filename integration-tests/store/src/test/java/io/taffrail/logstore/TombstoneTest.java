@@ -5,6 +5,7 @@ import static io.taffrail.logstore.CompactedTable.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
+import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
@@ -106,9 +107,17 @@ class TombstoneTest {
 
     @Test
     void itAgesFromTheOpeningIfTheCheckpointHasNoAges() throws IOException {
-        table.log.reconfigure(
-                table.log.config().withCompactionPolicy(new CompactionPolicy(0, DAY, false)));
         table.compact();
+        table.log.close();
+        Checkpoint stored = Checkpoint.read(table.disk, table.log.directory()).orElseThrow();
+        new Checkpoint(
+                        stored.partition(),
+                        stored.recoveryPoint(),
+                        stored.logStartOffset(),
+                        stored.highWatermark(),
+                        stored.tombstoneHorizon(),
+                        stored.compactedEndOffset())
+                .write(table.disk, table.log.directory());
         assertThat(table.disk.contents(table.log.directory().resolve("checkpoint")))
                 .asString()
                 .doesNotContain("ages");

@@ -29,9 +29,6 @@ public final class FeatureLevel {
     /** Level with access rules and quotas in the metadata. */
     public static final int ACCESS = 2;
 
-    /** Level at which groups store the principals of owners and the names of their topics. */
-    public static final int GROUP_NAMES = 3;
-
     /** Level at which the registration of a new process brings its offline directory back (P18). */
     public static final int DIRECTORY_RETURN = 3;
 
@@ -41,33 +38,11 @@ public final class FeatureLevel {
      */
     public static final int LAST_SUSPECTS = 3;
 
-    /** Level at which small appends become durable in the journal of the data directory (P25). */
-    public static final int JOURNAL = 3;
-
-    /**
-     * Level from which logs may hold batches and markers of transactions, and {@code __groups}
-     * writers.
-     */
-    public static final int TRANSACTIONS = 3;
-
     /**
      * Level from which the names of ordinary topics may begin with {@code __}. Older builds treat
      * them as internal.
      */
     public static final int UNDERSCORE_NAMES = 3;
-
-    /** Level with leases of groups, and with commits that move a position back (G8, G19). */
-    public static final int GROUP_LEASES = 3;
-
-    /**
-     * Level at which writers store their principal and instance, and names outlast writers (T2).
-     */
-    public static final int WRITER_OWNERS = 4;
-
-    /**
-     * Level from which logs keep older aborted ranges on disk, and not in their snapshots (T14).
-     */
-    public static final int ABORTS_ON_DISK = 4;
 
     /**
      * Level at which the metadata keeps a {@link PossibleLoss}, suspects that lost durable bytes
@@ -78,9 +53,6 @@ public final class FeatureLevel {
     /** Level with the lags of compaction, the limit for timestamps, and Kafka's inert settings. */
     public static final int KAFKA_SETTINGS = 4;
 
-    /** Level with verbatim commits, and with leases that wait for their next holder (G16, G19). */
-    public static final int KAFKA_GROUPS = 4;
-
     /** Level at which brokers register an address for Kafka's clients. */
     public static final int KAFKA_ENDPOINTS = 4;
 
@@ -89,14 +61,6 @@ public final class FeatureLevel {
 
     /** Level with tiered topics, their settings and their commands. */
     public static final int TIERS = 4;
-
-    /** Level with work queues, whose records are in {@code __groups}. */
-    public static final int QUEUES = 4;
-
-    /**
-     * Level from which the checkpoint of a compacted log holds the ages of its tombstones (P22).
-     */
-    public static final int TOMBSTONE_AGES = 5;
 
     /**
      * Level at which moves end although other replicas are down, a decommissioning changes moves
@@ -107,38 +71,11 @@ public final class FeatureLevel {
     /** Level at which each topic is spread, and no new replica is assigned to a leaving broker. */
     public static final int TOPIC_SPREAD = 5;
 
-    /** Level at which a group's positions expire in topics that it no longer reads (G13). */
-    public static final int UNREAD_TOPICS = 5;
-
-    /** Level at which an interrupted copy continues below the tombstone horizon (P22). */
-    public static final int CONTINUED_COPIES = 5;
-
-    /**
-     * Level at which leaders refuse followers of an earlier assignment (P12), so that a replica
-     * which a move adds can give up its former compacted log (P22).
-     */
-    public static final int FRESH_COPIES = 5;
-
     /** Level at which a read-only broker may join an ISR that is below its minimum (P10). */
     public static final int FULL_JOINERS = 5;
 
     /** Level at which a cluster can restore a tier that it has retired (S7). */
     public static final int UNDELETE = 5;
-
-    /** Level at which a queue stores the number of its deleted dead letters (Q12). */
-    public static final int EXPIRED_LETTERS = 5;
-
-    /** Level at which a queue reserves its next records for workers (Q17). */
-    public static final int RESERVED_TASKS = 5;
-
-    /** Level at which a queue stores schedules, skips, controls and endings (Q18 to Q26). */
-    public static final int SINGLE_JOBS = 5;
-
-    /** Level at which a queue stores the length of each pause, beside its end (Q9). */
-    public static final int TASK_PAUSES = 5;
-
-    /** Level at which brokers keep their calls for queues open for further requests. */
-    public static final int CALLS_IN_TURN = 5;
 
     /** Level with users that have passwords, and with the ACLs of Kafka's tools. */
     public static final int USERS = 5;
@@ -148,9 +85,6 @@ public final class FeatureLevel {
 
     /** Level with recovery points, their restore, and the topic setting that excludes from them. */
     public static final int BACKUPS = 5;
-
-    /** Level with staged writers, which serve the transactions of Kafka's clients. */
-    public static final int STAGED_WRITERS = 5;
 
     /** Lowest level at which brokers serve. The controllers migrate a cluster up to it (P31). */
     public static final int SERVED = 5;

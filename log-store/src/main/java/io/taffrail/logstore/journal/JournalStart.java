@@ -80,7 +80,7 @@ record JournalStart(long first, int blocks, long forcedBytes, long fileBytes) {
     }
 
     private static JournalStart parse(List<String> lines) {
-        // Earlier versions neither write nor read the fourth line.
+        // Stored data: format 3 has no fourth line.
         return new JournalStart(
                 value(lines.get(0)),
                 Math.toIntExact(value(lines.get(1))),

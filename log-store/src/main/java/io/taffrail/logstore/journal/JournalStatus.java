@@ -10,7 +10,7 @@ package io.taffrail.logstore.journal;
 public record JournalStatus(State state, long usedBytes, long capacityBytes) {
     /** State of a journal. */
     public enum State {
-        /** Not started, as below feature level 3, or closed. */
+        /** Not started, or closed. */
         OFF,
         IN_USE,
         /** Without room in its ring or on the disk. Ends by itself when there is room. */

@@ -45,7 +45,7 @@ public final class ProducerLimit {
     private static final int ABORTED_WRITERS = 1_024;
 
     private final int max;
-    private final BooleanSupplier abortsOnDisk;
+    private final boolean abortsOnDisk;
     private final Set<ProducerStates> logs = new LinkedHashSet<>();
     private final AtomicInteger producers = new AtomicInteger(); // including reservations
     private final AtomicLong earlierBatches = new AtomicLong();
@@ -54,16 +54,19 @@ public final class ProducerLimit {
     private final AtomicLong evictions = new AtomicLong();
     private volatile int logCount;
 
-    /** Creates a limit for logs that keep all aborted ranges in memory, as older builds expect. */
+    /**
+     * Creates a limit for logs that are opened without their node. Stored data: they keep all
+     * aborted ranges in memory, because their directory may have format 3, which has none on disk.
+     */
     public ProducerLimit(int max) {
-        this(max, () -> false);
+        this(max, false);
     }
 
     /**
-     * @param abortsOnDisk returns whether the logs may move aborted ranges to disk (T14). They then
-     *     refuse no transaction because of aborts, but need a build with feature level 4
+     * @param abortsOnDisk whether the logs may move aborted ranges to disk (T14). They then refuse
+     *     no transaction because of aborts
      */
-    public ProducerLimit(int max, BooleanSupplier abortsOnDisk) {
+    public ProducerLimit(int max, boolean abortsOnDisk) {
         if (max < 1) {
             throw new IllegalArgumentException("max is " + max + ", but must be at least 1");
         }
@@ -250,7 +253,7 @@ public final class ProducerLimit {
     // Transactions
 
     public boolean keepsAbortsOnDisk() {
-        return abortsOnDisk.getAsBoolean();
+        return abortsOnDisk;
     }
 
     void countTransactions(int moreOpen, int moreAborted) {

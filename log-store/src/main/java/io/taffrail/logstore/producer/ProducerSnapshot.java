@@ -34,8 +34,8 @@ import java.util.regex.Pattern;
  *   4  CRC-32C of everything before
  * </pre>
  *
- * Numbers are little-endian. Both blocks have the same shape, so that the checksums need no feature
- * level: builds that do not know them keep only the last block of each id.
+ * Numbers are little-endian. Stored data: formats 1 and 2 have no blocks of checksums, and format 3
+ * has no version 3.
  */
 public record ProducerSnapshot(FileSystem files, Path path, long offset) {
     public static final String SUFFIX = ".producers";

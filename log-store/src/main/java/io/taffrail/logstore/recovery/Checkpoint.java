@@ -99,6 +99,7 @@ public record Checkpoint(
         if (lines.isEmpty()) {
             return Optional.empty();
         }
+        // Stored data: formats 1 and 2 have no journal_key, and 1 to 4 no tombstone_ages.
         Map<String, String> fields = new HashMap<>();
         for (String line : lines.get()) {
             String[] words = line.split(" ", 2);

@@ -32,9 +32,8 @@ import java.nio.file.Path;
  * 36  4   CRC-32C of bytes 28…35, XOR the four bytes at 24
  * </pre>
  *
- * Numbers are little-endian. Earlier versions wrote only the first 28 bytes. The XOR binds the high
- * watermark to its slot. A CRC over all bytes before it would not, because a CRC over any bytes and
- * their own CRC always has the same value.
+ * Numbers are little-endian. The XOR binds the high watermark to its slot. A CRC over all bytes
+ * before it would not, because a CRC over any bytes and their own CRC always has the same value.
  *
  * <p>This high watermark is newer than the one in the checkpoint. A replica must remember after a
  * restart what was committed. Otherwise a leader whose disk went back to an earlier state could
@@ -90,8 +89,7 @@ public final class FsyncedEnd implements Closeable {
         if (bytes.getLong(16) >= number) {
             offset = bytes.getLong(8);
             number = bytes.getLong(16);
-            // An earlier version did not write a high watermark, or left that of an older slot
-            // there.
+            // Stored data: format 1 wrote only 28 bytes, and left those after them as they were.
             highWatermark =
                     bytes.getInt(HIGH_WATERMARK_CRC_POSITION) == highWatermarkCrc(bytes)
                             ? bytes.getLong(OFFSET_BYTES)

@@ -108,7 +108,7 @@ public final class ProducerRecovery {
             ProducerStates producers, SegmentContext context) {
         return (entry, at) -> {
             producers.stored(entry, at);
-            if (Markers.isMarker(entry, at) && context.abortsOnDisk().getAsBoolean()) {
+            if (Markers.isMarker(entry, at) && context.abortsOnDisk()) {
                 producers.limitAborted();
             }
         };

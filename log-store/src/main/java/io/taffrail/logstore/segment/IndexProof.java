@@ -143,7 +143,8 @@ public final class IndexProof {
                 differs("points to byte " + slotPosition() + ", where no entry begins");
                 skipSlot();
             }
-            // Earlier versions wrote a slot twice if the log was truncated at its position. That
+            // Stored data: format 1 wrote a slot twice if the log was truncated at its position.
+            // That
             // does no harm.
             while (slots.hasRemaining() && slotPosition() == position) {
                 compareSlot(buffer, at);

@@ -6,7 +6,6 @@ import io.taffrail.model.TopicPartition;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
@@ -14,7 +13,7 @@ import java.util.regex.Pattern;
  *
  * @param indexIntervalBytes bytes of log for each slot of an index
  * @param maxProducers limit of the node, which also bounds each producer state that is rebuilt
- * @param abortsOnDisk returns whether such a state may evict aborted ranges
+ * @param abortsOnDisk whether such a state may evict aborted ranges
  * @param room space for copies of entries
  */
 public record SegmentContext(
@@ -24,7 +23,7 @@ public record SegmentContext(
         TimestampType timestampType,
         int indexIntervalBytes,
         int maxProducers,
-        BooleanSupplier abortsOnDisk,
+        boolean abortsOnDisk,
         Room room) {
     public static final String LOG_SUFFIX = ".log";
 

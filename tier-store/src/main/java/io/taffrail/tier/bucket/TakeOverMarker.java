@@ -49,7 +49,8 @@ public final class TakeOverMarker {
             return !successors.isEmpty();
         }
         for (TierId next : successors) {
-            // Version 1.0.0 allowed several. One without objects is left from a failed restore.
+            // Stored data: format 4 allowed several. One without objects is left from a failed
+            // restore.
             if (own.contains(next)
                     ? isOfAnotherCluster(store, next, own)
                     : !store.list(next + "/", "").isEmpty()) {

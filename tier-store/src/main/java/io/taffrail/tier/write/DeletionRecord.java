@@ -51,7 +51,8 @@ record DeletionRecord(TierDeletion.State state, SortedMap<String, String> highes
         }
         ObjectKey key = parsed.get();
         if (highest.isEmpty()) {
-            return key.kind() == ObjectKey.Kind.DATA; // version 1.0.0 may have emptied the tier
+            // Stored data: format 4 emptied tiers without a record.
+            return key.kind() == ObjectKey.Kind.DATA;
         }
         // No leader writes to a tier that was taken over, which has data but no manifests.
         boolean hadOnlyData =

@@ -132,7 +132,10 @@ public final class TierDeletion {
                 : State.DELETING;
     }
 
-    /** Tells a late first manifest from those of a tier that version 1.0.0 has emptied. */
+    /**
+     * Tells a late first manifest from those that were put back. Stored data: format 4 emptied
+     * tiers without a record.
+     */
     private boolean nameRecords(List<String> manifests) throws StoreException {
         for (ObjectKey manifest :
                 manifests.stream().flatMap(each -> ObjectKey.parse(each).stream()).toList()) {

@@ -4,7 +4,6 @@ package io.taffrail.broker.coordinator.calls;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.StagedPartition;
-import io.taffrail.broker.coordinator.GroupRules;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.LogViews;
 import io.taffrail.broker.coordinator.LogViews.Lookup;
@@ -16,7 +15,6 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
@@ -56,11 +54,7 @@ final class CommitChecks {
     }
 
     CompletableFuture<List<Checked>> check(CommitRequest request) {
-        return check(request.getPositionsList(), GroupRules.isVerbatim(request, cluster.image()));
-    }
-
-    boolean allowsStagedWriters() {
-        return cluster.image().featureLevel() >= FeatureLevel.STAGED_WRITERS;
+        return check(request.getPositionsList(), request.getVerbatim());
     }
 
     /** Completes with the ids of partitions, or fails if one does not exist. */
@@ -129,14 +123,6 @@ final class CommitChecks {
                 isOwner
                         ? Optional.of(GroupTranslator.toModel(position))
                         : withTopicId(position).map(sent -> verbatim ? keptVerbatim(sent) : sent);
-        if (!verbatim
-                && position.getPosition().getOffset()
-                        < 0) { // the client's broker has newer metadata
-            return new Checked.Refused(
-                    LogFailure.of(
-                            LogError.LEADER_UNKNOWN,
-                            "the coordinator does not know the new feature level yet"));
-        }
         Optional<LogFailure> refusal =
                 progress.isPresent()
                         ? unknownEpoch(progress.get())

@@ -116,7 +116,7 @@ final class CoordinatorAnswers {
      */
     private CompletableFuture<?> confirmed(
             GroupCoordinator coordinator, DescribeGroupRequest request) {
-        return request.getConfirmed() && checks.allowsStagedWriters()
+        return request.getConfirmed()
                 ? coordinator
                         .ask(new StageEvent.Confirm(request.getGroupId()))
                         .thenCompose(CoordinatorAnswers::orFail)

@@ -3,7 +3,6 @@ package io.taffrail.broker.coordinator.calls;
 
 import io.grpc.ServerMethodDefinition;
 import io.taffrail.api.AccessTranslator;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.AskCoordinatorRequest;
 import io.taffrail.api.internal.v1.AskCoordinatorResponse;
 import io.taffrail.api.v1.CommitRequest;
@@ -29,8 +28,6 @@ import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.stream.ServerStream;
-import io.taffrail.model.LogError;
-import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.ResourceKind;
 import java.util.List;
@@ -123,12 +120,7 @@ final class GroupMethods {
         for (int partition = 0; partition < answers.length; partition++) {
             answers[partition] =
                     router.ask(partition, question)
-                            .thenAccept(
-                                    answer ->
-                                            merge(
-                                                    filtered(answer.getList(), topicName),
-                                                    first,
-                                                    page));
+                            .thenAccept(answer -> merge(answer.getList(), first, page));
         }
         return CompletableFuture.allOf(answers)
                 .thenApply(
@@ -136,17 +128,6 @@ final class GroupMethods {
                                 response(List.copyOf(first.values()), page).toBuilder()
                                         .setTopic(topicName)
                                         .build());
-    }
-
-    /** Refuses groups from a coordinator that has ignored the filter. */
-    private static ListGroupsResponse filtered(ListGroupsResponse answer, String topicName) {
-        if (answer.getGroupsCount() > 0 && !answer.getTopic().equals(topicName)) {
-            throw StatusTranslator.toException(
-                    LogFailure.of(
-                            LogError.NODE_TOO_OLD,
-                            "a broker cannot list the groups of a topic yet: upgrade all brokers"));
-        }
-        return answer;
     }
 
     /** Keeps the groups of the page, and one more that shows that there is another page. */

@@ -259,10 +259,7 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
     public CompletableFuture<CommitResponse> commit(
             CommitRequest request, Optional<String> principal) {
         try {
-            GroupRules.check(request, cluster.image());
-            if (request.getAllowRewind() || request.getLease() != 0) {
-                GroupRules.checkLeaseLevel(cluster.image());
-            }
+            GroupRules.check(request);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
@@ -282,7 +279,6 @@ final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
     CompletableFuture<LeaseGroupResponse> lease(LeaseGroupRequest request) {
         try {
             GroupRules.check(request);
-            GroupRules.checkLeaseLevel(cluster.image());
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }

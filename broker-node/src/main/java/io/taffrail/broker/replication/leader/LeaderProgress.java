@@ -193,10 +193,7 @@ final class LeaderProgress {
         return state.isOvertaken(
                 open,
                 new Removals(
-                        log.logStartOffset(),
-                        log.tombstoneHorizon(),
-                        log.compactedEndOffset(),
-                        !log.damage().isEmpty()));
+                        log.logStartOffset(), log.tombstoneHorizon(), log.compactedEndOffset()));
     }
 
     /**

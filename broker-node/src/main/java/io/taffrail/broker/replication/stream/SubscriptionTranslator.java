@@ -38,9 +38,9 @@ final class SubscriptionTranslator {
                         .setLeaderEpoch(open.leaderEpoch())
                         .setDirectoryId(DirectoryIdTranslator.toProto(open.directoryId()))
                         .setLogEndOffset(open.logEndOffset())
-                        .setTombstoneHorizon(open.tombstoneHorizon());
+                        .setTombstoneHorizon(open.tombstoneHorizon())
+                        .setPlacedIndex(open.placedIndex());
         open.lastEpoch().ifPresent(proto::setLastEpoch);
-        open.placedIndex().ifPresent(proto::setPlacedIndex);
         return proto.build();
     }
 
@@ -60,9 +60,7 @@ final class SubscriptionTranslator {
                 open.getLogEndOffset(),
                 open.hasLastEpoch() ? OptionalInt.of(open.getLastEpoch()) : OptionalInt.empty(),
                 open.getTombstoneHorizon(),
-                open.hasPlacedIndex()
-                        ? OptionalLong.of(open.getPlacedIndex())
-                        : OptionalLong.empty());
+                open.getPlacedIndex());
     }
 
     static SubscriptionAck toProto(int slot, Vouched vouched, long servedBytes) {

@@ -23,7 +23,6 @@ import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.group.Assignor;
@@ -127,9 +126,7 @@ class GroupDescriptionsTest {
 
     @Test
     void aStoppedGroupCoversAllPartitionsOfATopicThatIsCreatedAgain() {
-        MetadataImage image =
-                state.metadata()
-                        .apply(new MetadataChange.FeatureLevelChanged(FeatureLevel.GROUP_NAMES));
+        MetadataImage image = state.metadata();
         TopicId orders = SampleCluster.topicId("orders");
         var start = Map.of(new PartitionId(orders, 0), new LogPosition(5, OptionalInt.empty()));
         CoordinatorState stopped = after(state, 0, new Event.MetadataChanged(image, true));

@@ -184,7 +184,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
                                     log.logEndOffset(),
                                     log.latestEpoch(),
                                     log.tombstoneHorizon(),
-                                    OptionalLong.empty());
+                                    0);
                     return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
                 });
     }
