@@ -30,8 +30,6 @@ esac
 {{- end }}
 status=0
 taffrail cluster check --nodes={{ .Values.replicas }} --controllers={{ .Values.controllers }}{{ $restart }} || status=$?
-# An image of an earlier version lacks that command.
-[ $status != 2 ] || { taffrail cluster health && status=0; }
 [ $status = 0 ] || echo 'The upgrade is refused, and nothing has changed. If it is the repair, {{ $skip }}.'
 exit $status
 {{- end }}
