@@ -11,19 +11,38 @@ import java.util.stream.Stream;
  * the older build, so that it can still replace this one.
  */
 public final class FeatureLevel {
-    /** Lowest level that this software supports: that of the first released build. */
+    /** Lowest level at which brokers serve. The controllers migrate a cluster up to it (P31). */
+    public static final int SERVED = 5;
+
+    /**
+     * Level of the builds that can read the command of a migration. The directory of a controller
+     * that may hold this command has this format version, although its cluster has {@link #SERVED}.
+     */
+    public static final int MIGRATION = 6;
+
+    /** Highest level that this software supports. */
+    public static final int MAX = 6;
+
+    /** Advice to an operator whose older nodes stand in the way of a migration. */
+    public static final String MIGRATION_STEPS =
+            "To upgrade, stop all nodes, copy their data directories, and start all of them with"
+                    + " this version. To upgrade without stopping the cluster, first upgrade it to"
+                    + " version 1.1 and run 'taffrail cluster finalize'. See"
+                    + " docs/reference/compatibility.md";
+
+    // Replay only. The controllers' log holds commands, and each start decides them again by the
+    // rules of the level that they met. Only those decisions may ask for the levels below.
+
+    /** Level of the first release, at which every controllers' log begins. */
     public static final int MIN = 1;
 
     /**
      * Level with {@link ReplicaFault#CONTRADICTS} (I6), and with unclean elections that are refused
-     * if the requested leader cannot lead. Controllers of level 1 read this fault as a damaged log.
+     * if the requested leader cannot lead.
      */
     public static final int CONTRADICTIONS = 2;
 
-    /**
-     * Level with consumer groups. A broker of an older level could lead a partition of the internal
-     * topic {@link TopicEntry#GROUPS}, but not coordinate its groups.
-     */
+    /** Level with the internal topic {@link TopicEntry#GROUPS}. */
     public static final int GROUPS = 2;
 
     /** Level with access rules and quotas in the metadata. */
@@ -38,10 +57,7 @@ public final class FeatureLevel {
      */
     public static final int LAST_SUSPECTS = 3;
 
-    /**
-     * Level from which the names of ordinary topics may begin with {@code __}. Older builds treat
-     * them as internal.
-     */
+    /** Level from which the names of ordinary topics may begin with {@code __}. */
     public static final int UNDERSCORE_NAMES = 3;
 
     /**
@@ -86,28 +102,9 @@ public final class FeatureLevel {
     /** Level with recovery points, their restore, and the topic setting that excludes from them. */
     public static final int BACKUPS = 5;
 
-    /** Lowest level at which brokers serve. The controllers migrate a cluster up to it (P31). */
-    public static final int SERVED = 5;
-
-    /**
-     * Level of the builds that can read the command of a migration. The directory of a controller
-     * that may hold this command has this format version, although its cluster has {@link #SERVED}.
-     */
-    public static final int MIGRATION = 6;
-
-    /** Highest level that this software supports. */
-    public static final int MAX = 6;
-
-    /** Advice to an operator whose older nodes stand in the way of a migration. */
-    public static final String MIGRATION_STEPS =
-            "To upgrade, stop all nodes, copy their data directories, and start all of them with"
-                    + " this version. To upgrade without stopping the cluster, first upgrade it to"
-                    + " version 1.1 and run 'taffrail cluster finalize'. See"
-                    + " docs/reference/compatibility.md";
-
     private FeatureLevel() {}
 
-    /** Returns the level from which a topic may have a setting. */
+    /** Returns, for replay only, the level from which a topic may have a setting. */
     public static int ofSetting(String name) {
         if (TopicSetting.named(name).filter(TopicSetting::isOfTiers).isPresent()) {
             return TIERS;

@@ -332,6 +332,7 @@ public final class MetadataImage {
      * there are fewer. Brokers that are being decommissioned do not count.
      */
     public int defaultReplicationFactor(int configured) {
+        // Replay only: brokers no longer serve below this level.
         boolean countsAbsent = featureLevel() >= FeatureLevel.ABSENT_REPLICAS;
         long count =
                 brokers().stream()

@@ -7,6 +7,8 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataChange;
+import io.taffrail.model.tier.TierChange;
+import io.taffrail.model.tier.TierId;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -28,6 +30,11 @@ final class FeatureLevelDecision {
     static Decision migrate(Draft draft) {
         if (!draft.supports(MIGRATED)) {
             draft.add(new MetadataChange.FeatureLevelChanged(MIGRATED));
+            // Level 4 did not note which retired tiers it had emptied, so an operator may have put
+            // their objects back. The note keeps such objects from being deleted again (S7).
+            for (TierId retired : draft.image().tiers().retired().keySet()) {
+                draft.add(new TierChange.DeletionBegun(retired));
+            }
         }
         return draft.accept(new Reply.Done());
     }

@@ -401,6 +401,19 @@ class TierDecisionsTest {
                 .isEmpty();
     }
 
+    /** Otherwise a broker would delete objects that were put back before the upgrade (S7). */
+    @Test
+    void aMigrationNotesTheDeletionsThatLevelFourMayHaveBegun() {
+        History old = deletedAt(FeatureLevel.TIERS);
+        History served = deletedAt(FeatureLevel.SERVED);
+
+        old.apply(new Command.Migrate());
+        served.apply(new Command.Migrate());
+
+        assertThat(old.state().image().tiers().deleting()).containsExactly(RESTORED);
+        assertThat(served.state().image().tiers().deleting()).isEmpty();
+    }
+
     @Test
     void deletionIsNotedOnlyAtItsFeatureLevelAndForItsRetirement() {
         for (int level : List.of(FeatureLevel.TIERS, FeatureLevel.UNDELETE)) {
