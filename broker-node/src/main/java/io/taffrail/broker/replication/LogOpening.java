@@ -64,7 +64,7 @@ final class LogOpening {
                 return true;
             }
             PartitionLog log = logs.open(partition, config, replica);
-            if (logs.isNewlyPlaced(placed)) {
+            if (logs.mayOverstateHorizon(placed)) {
                 limitHorizon(log);
             }
             replica.opened(log);
@@ -96,10 +96,7 @@ final class LogOpening {
                 && !entry.elr().contains(self);
     }
 
-    /**
-     * Keeps a stray from continuing an unfinished copy, because no leader has kept tombstones and
-     * markers for it meanwhile (P22).
-     */
+    /** Keeps an unfinished copy from continuing (P22). */
     private static void limitHorizon(PartitionLog log) throws IOException {
         try {
             log.limitTombstoneHorizon();

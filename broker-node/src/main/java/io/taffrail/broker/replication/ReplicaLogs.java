@@ -189,6 +189,15 @@ public final class ReplicaLogs {
         return replica.placedIndex() > appliedAtStart.index();
     }
 
+    /**
+     * Returns whether a tombstone horizon above the end of a replica's log may be untrue (P22). No
+     * leader has kept tombstones and markers for a stray. Stored data: formats 1 to 4 let a copy
+     * keep its horizon when it continued from another leader.
+     */
+    boolean mayOverstateHorizon(ReplicaEntry replica) {
+        return isNewlyPlaced(replica) || directory.unmigratedAtStart();
+    }
+
     private boolean hasBytes(Path log) throws IOException {
         for (Path file : files.list(log)) {
             if (!files.isDirectory(file) && files.size(file) > 0) {

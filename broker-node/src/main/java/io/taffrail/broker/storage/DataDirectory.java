@@ -9,6 +9,7 @@ import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.io.Closeable;
 import java.io.IOException;
@@ -40,6 +41,7 @@ public final class DataDirectory implements AutoCloseable {
     private final Optional<String> runningBootId;
     private final Optional<String> diskAttachment;
     private final boolean sameBoot;
+    private final boolean unmigratedAtStart;
     private final StrayLogs strays;
     // Written under the lock, but read without it, because a write may hang (P10).
     private volatile NodeProperties properties;
@@ -53,6 +55,7 @@ public final class DataDirectory implements AutoCloseable {
         this.lock = lock;
         properties = new DirectoryFormat(files, path).readOrFormat(nodeId, machine);
         requireNode(nodeId);
+        unmigratedAtStart = properties.formatVersion() < FeatureLevel.SERVED;
         state = BrokerState.read(files, path);
         cleanMark = CleanMark.take(files, path); // before anything else is changed (P3)
         new SpareFile(files, path).releaseIfFull(); // only a running node can free its disk
@@ -199,6 +202,11 @@ public final class DataDirectory implements AutoCloseable {
             store(() -> raised.write(files, path));
             properties = raised;
         }
+    }
+
+    /** Returns whether the last process here ran in a cluster that still needed its migration. */
+    public boolean unmigratedAtStart() {
+        return unmigratedAtStart;
     }
 
     /** Returns the format version. It may be above the cluster's feature level (P31). */

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
@@ -99,6 +100,25 @@ class UnfinishedCopyTest {
         beginCopy();
         script.assign(1, 2);
         script.assign(1, 2, NEW);
+
+        assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
+    }
+
+    @Test
+    void p22ACopyFromBeforeAMigrationBeginsAgain() throws IOException {
+        deleteWithoutThird();
+        beginCopy();
+        script.powerCut(NEW);
+        SmallFile identity =
+                new SmallFile(
+                        script.broker(NEW).disk(),
+                        Path.of("/data/node.properties"),
+                        "taffrail-node 1");
+        identity.replace(
+                identity.read().orElseThrow().stream()
+                        .map(line -> line.replace("format_version 5", "format_version 4"))
+                        .toList());
+        script.start(NEW);
 
         assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
     }
