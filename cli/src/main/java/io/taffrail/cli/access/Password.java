@@ -6,8 +6,8 @@ import com.ongres.scram.common.ScramMechanism;
 import com.ongres.scram.common.StringPreparation;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.cli.CommandFailedException;
+import io.taffrail.cli.SupportedCluster;
 import io.taffrail.client.Admin;
-import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.access.Mechanism;
 import io.taffrail.model.access.UserChange;
 import io.taffrail.model.access.Verifier;
@@ -95,7 +95,7 @@ public final class Password {
                 ScramFunctions.serverKey(scram, salted));
     }
 
-    public static String clusterIdOf(Admin admin) {
-        return TaffrailClient.await(admin.describeCluster()).clusterId();
+    public static String clusterIdOf(Admin admin) throws CommandFailedException {
+        return SupportedCluster.describe(admin).clusterId();
     }
 }

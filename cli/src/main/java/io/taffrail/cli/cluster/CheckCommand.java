@@ -10,6 +10,7 @@ import io.taffrail.cli.OptionalAnswer;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.SupportedCluster;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
@@ -82,7 +83,7 @@ final class CheckCommand implements Callable<Integer> {
         Risks risks;
         try (TaffrailClient client = connection.open()) {
             Admin admin = client.admin();
-            ClusterDescription cluster = TaffrailClient.await(admin.describeCluster());
+            ClusterDescription cluster = SupportedCluster.describe(admin);
             risks =
                     Risks.ofRemoval(cluster, keptNodes)
                             .and(Risks.ofLostVotes(cluster, keptControllers));

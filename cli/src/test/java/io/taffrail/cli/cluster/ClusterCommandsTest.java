@@ -13,6 +13,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -57,6 +58,18 @@ class ClusterCommandsTest {
                 .isEqualTo("it holds 3 replicas");
         assertThat(json.get("version").get("index").asText()).isEqualTo("20");
         assertThat(json.get("activeControllerId").asInt()).isZero();
+    }
+
+    /** The chart runs this check before an upgrade, which would migrate a single node for good. */
+    @Test
+    void aClusterThatNeedsItsMigrationIsNeitherSafeToRestartNorGivenUsers() {
+        cluster.featureLevel(4);
+        for (Cli.Result refused :
+                List.of(run("cluster", "check", "--restart"), run("user", "create", "ada"))) {
+            assertThat(refused.exitCode()).isEqualTo(1);
+            assertThat(refused.err()).contains("the cluster has feature level 4", "stop all nodes");
+        }
+        assertThat(cluster.changes()).isEmpty();
     }
 
     @Test

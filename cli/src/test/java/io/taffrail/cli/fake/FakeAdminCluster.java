@@ -4,6 +4,7 @@ package io.taffrail.cli.fake;
 import com.google.protobuf.Message;
 import io.taffrail.api.v1.ClusterHealth;
 import io.taffrail.api.v1.ReassignmentStatus;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.fake.FakeBroker;
 import io.taffrail.testsupport.fake.FakeCluster;
 import io.taffrail.testsupport.fake.FakePartition;
@@ -31,6 +32,7 @@ public final class FakeAdminCluster implements AutoCloseable {
 
     final AtomicInteger describeTopicCalls = new AtomicInteger();
 
+    private volatile int featureLevel = FeatureLevel.SERVED;
     private final FakeCluster logs = new FakeCluster(1, new FakeAdminService(this));
     private int startingController;
     private boolean silentAfterChange;
@@ -57,6 +59,14 @@ public final class FakeAdminCluster implements AutoCloseable {
     /** Lets the cluster describe itself only until the next change. */
     public synchronized void describesOnlyUntilAChange() {
         silentAfterChange = true;
+    }
+
+    int featureLevel() {
+        return featureLevel;
+    }
+
+    public void featureLevel(int level) {
+        featureLevel = level;
     }
 
     synchronized boolean describesItself() {

@@ -191,8 +191,8 @@ final class FakeAdminService extends FakeReassignments {
                                             MetadataVersion.newBuilder().setTerm(1).setIndex(20))
                                     .setActiveControllerId(0)
                                     .addControllerIds(0)
-                                    .setFeatureLevel(FeatureLevel.SERVED)
-                                    .setMaxFeatureLevel(FeatureLevel.SERVED)
+                                    .setFeatureLevel(cluster.featureLevel())
+                                    .setMaxFeatureLevel(cluster.featureLevel())
                                     .addAllBrokers(
                                             cluster.logs().brokers().stream()
                                                     .map(this::broker)

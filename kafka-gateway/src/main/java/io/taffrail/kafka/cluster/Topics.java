@@ -16,6 +16,10 @@ import io.taffrail.api.v1.ReassignmentStatus;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsRequest;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -91,11 +95,27 @@ public final class Topics {
 
     private static CompletableFuture<WatchTopicsResponse> watch(Caller caller, List<String> names) {
         return caller.call(
-                LogServiceGrpc.getWatchTopicsMethod(),
-                WatchTopicsRequest.newBuilder()
-                        .addAllTopics(names)
-                        .setIncludeReplicas(true)
-                        .build());
+                        LogServiceGrpc.getWatchTopicsMethod(),
+                        WatchTopicsRequest.newBuilder()
+                                .addAllTopics(names)
+                                .setIncludeReplicas(true)
+                                .build())
+                .thenCompose(Topics::ofSupportedCluster);
+    }
+
+    /**
+     * Refuses a cluster that needs its migration, because its brokers ignore parts of requests.
+     * Every client of Kafka begins with a request for metadata, which passes here.
+     */
+    static CompletableFuture<WatchTopicsResponse> ofSupportedCluster(WatchTopicsResponse state) {
+        if (state.getFeatureLevel() >= FeatureLevel.SERVED) {
+            return CompletableFuture.completedFuture(state);
+        }
+        String why =
+                "this gateway needs a cluster of version 1.1 or later. "
+                        + FeatureLevel.MIGRATION_STEPS;
+        return CompletableFuture.failedFuture(
+                new RefusedException(LogFailure.of(LogError.NODE_TOO_OLD, why)));
     }
 
     /** Returns all partitions of a topic, with the sizes and lags of their replicas. */

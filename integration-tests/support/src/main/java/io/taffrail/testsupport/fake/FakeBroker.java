@@ -26,6 +26,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -181,7 +182,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
                 .setMaxBatchBytes(partition.maxBatchBytes())
                 .setMaxInFlight(32)
                 .setIdleIntervalMs(10_000)
-                .setFeatureLevel(1)
+                .setFeatureLevel(FeatureLevel.SERVED)
                 .build();
     }
 
