@@ -75,7 +75,7 @@ final class MigrationCheck {
             throw new NodeStartException(
                     ("the data in %s has feature level %d, and these nodes"
                                     + " still run an older version: %s. Nothing was changed, so this node's former version can"
-                                    + " start again. %s")
+                                    + " start again. %s. If the cluster has been finalized while this node was down, start the node once with version 1.1")
                             .formatted(
                                     found.get().path(),
                                     found.get().featureLevel(),

@@ -208,7 +208,7 @@ final class RegisterDecision {
         return draft.ledger().lost().contains(replica.directoryId());
     }
 
-    /** Returns false for an endpoint that an older controller would leave out. */
+    /** Replay only: returns false for an endpoint that its level did not store. */
     private boolean isSupported(Endpoint endpoint) {
         return switch (endpoint.kind()) {
             case KAFKA -> draft.supports(FeatureLevel.KAFKA_ENDPOINTS);

@@ -23,11 +23,11 @@ import java.util.stream.IntStream;
 /**
  * Placer of new replicas in the directories of their brokers, which {@link TopicPlacer} chooses.
  *
- * <p>Below {@link FeatureLevel#TOPIC_SPREAD} it also chooses the brokers, exactly as released
- * builds do. It prefers racks that do not have the partition yet, then brokers with few replicas.
- * Among the chosen brokers, the preferred leader will be the broker that has this role least often.
- * The other replicas go to brokers that have it most often, which leaves the rest for the next
- * partitions. Counts what it has placed. For one thread and one decision.
+ * <p>Replay only: below {@link FeatureLevel#TOPIC_SPREAD} it also chooses the brokers, exactly as
+ * released builds do. It prefers racks that do not have the partition yet, then brokers with few
+ * replicas. Among the chosen brokers, the preferred leader will be the broker that has this role
+ * least often. The other replicas go to brokers that have it most often, which leaves the rest for
+ * the next partitions. Counts what it has placed. For one thread and one decision.
  */
 public final class ReplicaPlacer {
 

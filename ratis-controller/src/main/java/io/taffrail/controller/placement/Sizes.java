@@ -16,9 +16,7 @@ import java.util.OptionalLong;
  * @param disks disks by broker id
  */
 public record Sizes(Map<TopicId, Map<Integer, Long>> partitions, Map<Integer, Disk> disks) {
-    /**
-     * No measurements, as from a broker of an earlier version. The plan then only counts replicas.
-     */
+    /** No measurements. The plan then only counts replicas. */
     public static final Sizes NONE = new Sizes(Map.of(), Map.of());
 
     /**

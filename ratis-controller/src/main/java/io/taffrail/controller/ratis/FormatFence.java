@@ -42,6 +42,14 @@ final class FormatFence {
         return name.concat(SUFFIX);
     }
 
+    /**
+     * Returns whether this node's data is from before the migration, or has seen it begin. If not,
+     * the node has joined a running cluster of older builds, which its election must not migrate.
+     */
+    boolean mayMigrate() {
+        return home.format() != FeatureLevel.SERVED;
+    }
+
     /** Raises the format of this node's directory. Blocks for an fsync the first time. */
     void raise() throws IOException {
         if (!isRaised()) {

@@ -14,6 +14,7 @@ import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.controller.quorum.TooLargeException;
 import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -349,15 +350,28 @@ public final class RaftMember implements Quorum, AutoCloseable {
 
     @Override
     public CompletableFuture<Applied> submit(Command command, long timeMs) {
-        if (command instanceof Command.Migrate) {
-            try {
-                fence.raise();
-            } catch (IOException e) {
-                machine.die("cannot begin the migration: " + e.getMessage());
-                return CompletableFuture.failedFuture(new NotActiveException(e.toString(), e));
-            }
+        Optional<String> obstacle =
+                command instanceof Command.Migrate ? prepareMigration() : Optional.empty();
+        if (obstacle.isPresent()) {
+            machine.die(obstacle.get());
+            return CompletableFuture.failedFuture(new NotActiveException(obstacle.get(), null));
         }
         return submit(CommandCodec.encode(command, timeMs).asReadOnlyByteBuffer());
+    }
+
+    /** Raises the fence, or returns why this controller cannot migrate its cluster (P31). */
+    private Optional<String> prepareMigration() {
+        if (!fence.mayMigrate()) {
+            return Optional.of(
+                    "this controller was added to a cluster of an older version. "
+                            + FeatureLevel.MIGRATION_STEPS);
+        }
+        try {
+            fence.raise();
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("cannot begin the migration: " + e.getMessage());
+        }
     }
 
     @Override

@@ -86,8 +86,8 @@ final class ActiveDuties {
                     new Command.FinalizeFeatureLevel(firstFeatureLevel, List.of()),
                     "the feature level");
         } else if (level < FeatureLevel.SERVED) {
-            log.info(
-                    "migrating the cluster from feature level {} to {}",
+            log.warn(
+                    "migrating the cluster from feature level {} to {}; older versions cannot open its data afterwards",
                     level,
                     FeatureLevel.SERVED);
             propose(new Command.Migrate(), "the migration");

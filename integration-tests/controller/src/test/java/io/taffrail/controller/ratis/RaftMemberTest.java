@@ -47,10 +47,11 @@ class RaftMemberTest {
     private static final long DEADLINE_SECONDS = 60;
 
     @TempDir private Path folder;
+    private final TestHome home = new TestHome();
 
     private RecordedEvents events = new RecordedEvents();
 
-    private static RaftMember startMember(ControllerSettings settings, RecordedEvents events)
+    private RaftMember startMember(ControllerSettings settings, RecordedEvents events)
             throws ControllerStartException {
         PeerName self = new PeerName(settings.nodeId(), settings.directoryId());
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), self);
@@ -73,7 +74,7 @@ class RaftMemberTest {
         } catch (IOException e) {
             throw new AssertionError(e);
         }
-        return new RaftStart(settings, directory, events, new TestHome())
+        return new RaftStart(settings, directory, events, home)
                 .start(formation, List.of(), Optional.empty());
     }
 
@@ -109,6 +110,17 @@ class RaftMemberTest {
 
     private String refusal() {
         return refusal(TestSettings.alone(folder));
+    }
+
+    /** It was added to a running cluster of an older version, whose operator has made no copy. */
+    @Test
+    void aControllerWithANewDirectoryEndsInsteadOfMigrating() throws Exception {
+        home.reached(FeatureLevel.SERVED);
+        try (RaftMember member = start()) {
+            assertThat(member.submit(new Command.Migrate(), 5)).isCompletedExceptionally();
+            assertThat(events.death.getNow("")).contains("added to a cluster of an older version");
+            assertThat(home.format()).isEqualTo(FeatureLevel.SERVED);
+        }
     }
 
     @Test
