@@ -9,7 +9,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
 spec:
   podSelector:
     matchLabels:
@@ -46,7 +46,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
 spec:
   maxUnavailable: 1
   selector:
@@ -63,7 +63,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
 automountServiceAccountToken: false
 ---
 apiVersion: v1
@@ -74,7 +74,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
 data:
   # Settings that all nodes share. Those of one node are variables of its container.
   taffrail.yaml: |
@@ -96,7 +96,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
 spec:
   selector:
     app.kubernetes.io/name: taffrail
@@ -117,7 +117,7 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
     taffrail.io/service: nodes
 spec:
   clusterIP: None
@@ -146,10 +146,10 @@ metadata:
     app.kubernetes.io/name: taffrail
     app.kubernetes.io/instance: taffrail
     app.kubernetes.io/component: node
-    app.kubernetes.io/version: "1.1.0"
+    app.kubernetes.io/version: "2.0.0-SNAPSHOT"
   annotations:
     # tells the next upgrade whether it restarts the pods
-    taffrail.io/pod-checksum: "0ea09b16bf6703bb6edec5ae6720d9127161b194fc6a224e3ef9bf91c59aec6f"
+    taffrail.io/pod-checksum: "84691fa217a229212fb5bfa65f11e477c4fc0cae77a8f722f423600283974409"
 spec:
   replicas: 3
   serviceName: taffrail-nodes
@@ -242,7 +242,7 @@ spec:
               app.kubernetes.io/component: node
       containers:
         - name: taffrail
-          image: taffrail:1.1.0
+          image: taffrail:2.0.0-SNAPSHOT
           imagePullPolicy: IfNotPresent
           command:
             - /bin/sh

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.taffrail</groupId>
     <artifactId>taffrail</artifactId>
-    <version>1.1.0</version>
+    <version>2.0.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>controller-tests</artifactId>

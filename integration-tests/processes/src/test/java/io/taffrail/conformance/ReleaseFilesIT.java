@@ -109,7 +109,7 @@ class ReleaseFilesIT {
 
     @Test
     void theWheelRunsItsExample() throws IOException {
-        run("python3 -m venv venv; venv/bin/pip install files/taffrail-$VERSION-*.whl");
+        run("python3 -m venv venv; venv/bin/pip install files/taffrail-*.whl");
         check("python", "python", "main.py", "venv/bin/python main.py");
     }
 
