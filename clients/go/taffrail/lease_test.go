@@ -85,7 +85,7 @@ func nextOf[T any](t *testing.T, events chan T) (event T) {
 	select {
 	case event = <-events:
 	case <-time.After(10 * time.Second):
-		t.Fatal("nothing has happened for 10 s")
+		t.Fatal("not within 10 s: the next event")
 	}
 	return event
 }

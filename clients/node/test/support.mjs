@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { randomUUID } from "node:crypto";
 import { once } from "node:events";
@@ -12,7 +11,7 @@ export const node = process.env.TAFFRAIL_TEST_NODE;
 
 export async function until(condition) {
   for (const deadline = Date.now() + 60_000; !(await condition()); await sleep(10))
-    assert.ok(Date.now() < deadline, String(condition));
+    if (Date.now() >= deadline) throw new Error(`not within 60 s: ${String(condition)}`);
 }
 
 export function runNode(parameters, cwd = import.meta.dirname) {

@@ -247,7 +247,8 @@ class ConsumerTest(ConsumerCase):
             self.judge.delete_topic(self.topic)
             deadline = time.monotonic() + 60
             while consumer.assignment() or "deleted" not in str(consumer.stats()["last_error"]):
-                self.assertLess(time.monotonic(), deadline)
+                if time.monotonic() > deadline:
+                    raise TimeoutError("the consumer has not noticed the deletion")
                 consumer.poll(1, 0.05)
             self.assertIsNone(consumer.stats()["lag"])
 

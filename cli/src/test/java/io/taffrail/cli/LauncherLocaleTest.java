@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -59,7 +60,7 @@ class LauncherLocaleTest {
         try {
             process.getOutputStream().close();
             String output = new String(process.getInputStream().readAllBytes(), UTF_8);
-            assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
+            requireInTime(process.waitFor(60, TimeUnit.SECONDS), "the process ends");
             return output;
         } finally {
             process.destroyForcibly();

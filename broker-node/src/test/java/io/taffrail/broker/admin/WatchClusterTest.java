@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.CallOptions;
@@ -235,9 +236,7 @@ class WatchClusterTest {
 
         WatchClusterResponse awaitOne() throws InterruptedException {
             call.request(1);
-            WatchClusterResponse answer = answers.poll(30, TimeUnit.SECONDS);
-            assertThat(answer).as("an answer within 30 s").isNotNull();
-            return answer;
+            return receivedInTime(answers.poll(30, TimeUnit.SECONDS), "an answer");
         }
 
         List<Integer> nextEpochsOfOrders() throws InterruptedException {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.connection;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Attributes;
@@ -105,8 +106,7 @@ class StreamLifetimeTest {
 
         connect(lifetimes).whenOver(ends::add);
 
-        LogFailure end = ends.poll(30, TimeUnit.SECONDS);
-        assertThat(end).isNotNull();
+        LogFailure end = receivedInTime(ends.poll(30, TimeUnit.SECONDS), "the end");
         assertThat(end.error()).isEqualTo(LogError.RECONNECT);
         assertThat(end.retryDelay()).contains(Duration.ZERO);
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -255,7 +256,7 @@ class GroupServiceTest {
         }
 
         JoinResponse next() throws InterruptedException {
-            Object next = received.poll(10, TimeUnit.SECONDS);
+            Object next = receivedInTime(received.poll(10, TimeUnit.SECONDS), "an answer");
             assertThat(next).isInstanceOf(JoinResponse.class);
             return (JoinResponse) next;
         }
@@ -281,7 +282,7 @@ class GroupServiceTest {
         }
 
         String end() throws InterruptedException {
-            Object next = received.poll(10, TimeUnit.SECONDS);
+            Object next = receivedInTime(received.poll(10, TimeUnit.SECONDS), "an answer");
             assertThat(next).isInstanceOf(Status.class);
             return StatusTranslator.reason((Status) next);
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
@@ -245,7 +245,7 @@ final class FetchFixture implements AutoCloseable {
     static void await(String what, BooleanSupplier condition) {
         long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadline);
+            requireInTime(System.nanoTime() < deadline, what);
             try {
                 TimeUnit.MILLISECONDS.sleep(2);
             } catch (InterruptedException e) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.fetch;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -169,9 +170,7 @@ final class FetchReader implements ClientResponseObserver<FetchRequest, FetchRes
 
     private Event poll() {
         try {
-            Event event = events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
-            assertThat(event).as("something must come").isNotNull();
-            return event;
+            return receivedInTime(events.poll(PATIENCE_SECONDS, TimeUnit.SECONDS), "an event");
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }

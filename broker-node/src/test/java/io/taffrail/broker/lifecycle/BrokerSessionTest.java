@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Server;
@@ -140,7 +142,8 @@ class BrokerSessionTest {
                                 executor,
                                 Duration.ofMillis(10))) {
             session.start().get(30, TimeUnit.SECONDS);
-            assertThat(heartbeats.poll(30, TimeUnit.SECONDS)).isNotNull();
+            requireInTime(
+                    heartbeats.poll(30, TimeUnit.SECONDS) != null, "a message of the session");
             assertThat(failures).hasNegativeValue();
 
             assertWaitsUntilTheControllerHasEndedTheSession(session);
@@ -151,8 +154,8 @@ class BrokerSessionTest {
     private void assertWaitsUntilTheControllerHasEndedTheSession(BrokerSession session)
             throws Exception {
         CompletableFuture<Void> end = session.end();
-        StreamObserver<SessionResponse> answers = ended.poll(30, TimeUnit.SECONDS);
-        assertThat(answers).isNotNull();
+        StreamObserver<SessionResponse> answers =
+                receivedInTime(ended.poll(30, TimeUnit.SECONDS), "a message of the session");
         assertThat(end).isNotDone();
         answers.onCompleted();
         end.get(30, TimeUnit.SECONDS);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
@@ -112,9 +113,7 @@ class FaultReporterTest {
     }
 
     private Call next() throws InterruptedException {
-        Call call = calls.poll(30, TimeUnit.SECONDS);
-        assertThat(call).isNotNull();
-        return call;
+        return receivedInTime(calls.poll(30, TimeUnit.SECONDS), "a report");
     }
 
     @Test

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Server;
@@ -107,7 +108,7 @@ class MissingDiskTest {
         channels.close();
         controller.shutdownNow();
         thread.shutdown();
-        assertThat(thread.awaitTermination(10, TimeUnit.SECONDS)).isTrue();
+        requireInTime(thread.awaitTermination(10, TimeUnit.SECONDS), "the threads end");
         directory.close();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.lifecycle;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Context;
@@ -77,11 +78,12 @@ class ProposalSenderTest {
     void aProposalOutlivesTheCallThatCausedIt() throws InterruptedException {
         Context.CancellableContext call = Context.current().withCancellation();
         call.run(() -> sender.propose(proposal(1), answers::add));
-        StreamObserver<AlterPartitionResponse> first = requests.poll(30, TimeUnit.SECONDS);
+        StreamObserver<AlterPartitionResponse> first =
+                receivedInTime(requests.poll(30, TimeUnit.SECONDS), "a message");
         call.run(() -> sender.propose(proposal(2), answers::add));
         call.cancel(null);
         accept(first);
-        accept(requests.poll(30, TimeUnit.SECONDS));
+        accept(receivedInTime(requests.poll(30, TimeUnit.SECONDS), "a message"));
     }
 
     /** gRPC throws an Error if it has no direct memory for a request. */
@@ -99,9 +101,10 @@ class ProposalSenderTest {
                         },
                         channels);
         sender.propose(proposal(1), answers::add);
-        assertThat(answers.poll(30, TimeUnit.SECONDS)).isEqualTo(new ProposalAnswer.Unknown());
+        assertThat(receivedInTime(answers.poll(30, TimeUnit.SECONDS), "a message"))
+                .isEqualTo(new ProposalAnswer.Unknown());
         sender.propose(proposal(2), answers::add);
-        accept(requests.poll(30, TimeUnit.SECONDS));
+        accept(receivedInTime(requests.poll(30, TimeUnit.SECONDS), "a message"));
     }
 
     private void accept(StreamObserver<AlterPartitionResponse> request)
@@ -111,7 +114,8 @@ class ProposalSenderTest {
                         .addResults(ProposalResult.newBuilder().setPartitionEpoch(7))
                         .build());
         request.onCompleted();
-        assertThat(answers.poll(30, TimeUnit.SECONDS)).isEqualTo(new ProposalAnswer.Made(7));
+        assertThat(receivedInTime(answers.poll(30, TimeUnit.SECONDS), "a message"))
+                .isEqualTo(new ProposalAnswer.Made(7));
     }
 
     private static IsrProposal proposal(int partition) {

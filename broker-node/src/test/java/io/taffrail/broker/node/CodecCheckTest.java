@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
@@ -28,7 +29,7 @@ class CodecCheckTest {
                         .redirectOutput(output.toFile())
                         .start();
         try {
-            assertThat(process.waitFor(1, TimeUnit.MINUTES)).as("it ends").isTrue();
+            requireInTime(process.waitFor(1, TimeUnit.MINUTES), "it ends");
         } finally {
             process.destroyForcibly();
         }

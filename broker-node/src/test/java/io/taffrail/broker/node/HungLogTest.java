@@ -3,6 +3,7 @@ package io.taffrail.broker.node;
 
 import static io.taffrail.broker.testing.HangingFiles.Access.READ;
 import static io.taffrail.broker.testing.HangingFiles.Access.WRITE;
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -101,7 +102,7 @@ class HungLogTest {
     private static void await(Callable<Boolean> condition) throws Exception {
         long end = System.nanoTime() + SECONDS.toNanos(30);
         while (!condition.call()) {
-            assertThat(System.nanoTime()).isLessThan(end);
+            requireInTime(System.nanoTime() < end, "the condition holds");
             TimeUnit.MILLISECONDS.sleep(10);
         }
     }

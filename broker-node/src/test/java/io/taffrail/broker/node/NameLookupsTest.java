@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -46,7 +47,7 @@ class NameLookupsTest {
                         .redirectOutput(output.toFile())
                         .start();
         try {
-            assertThat(process.waitFor(2, TimeUnit.MINUTES)).as("it ends").isTrue();
+            requireInTime(process.waitFor(2, TimeUnit.MINUTES), "it ends");
         } finally {
             process.destroyForcibly();
         }

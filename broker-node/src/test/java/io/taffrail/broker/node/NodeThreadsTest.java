@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CountDownLatch;
@@ -24,7 +25,7 @@ class NodeThreadsTest {
                                     0,
                                     1,
                                     TimeUnit.MILLISECONDS);
-            assertThat(runs.await(30, TimeUnit.SECONDS)).isTrue();
+            requireInTime(runs.await(30, TimeUnit.SECONDS), "the task runs");
         }
     }
 

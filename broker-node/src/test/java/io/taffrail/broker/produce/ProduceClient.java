@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -138,9 +139,7 @@ final class ProduceClient {
 
     Event next() {
         try {
-            Event event = events.poll(30, SECONDS);
-            assertThat(event).as("an answer within 30 s").isNotNull();
-            return event;
+            return receivedInTime(events.poll(30, SECONDS), "an answer");
         } catch (InterruptedException e) {
             throw new AssertionError(e);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -191,14 +192,14 @@ final class ProduceFixture {
         clients.forEach(ProduceClient::cancel);
         worker.open();
         channel.shutdownNow();
-        assertThat(channel.awaitTermination(30, SECONDS)).isTrue();
+        requireInTime(channel.awaitTermination(30, SECONDS), "the threads end");
         server.shutdownNow();
         peers.close();
-        assertThat(server.awaitTermination(30, SECONDS)).isTrue();
+        requireInTime(server.awaitTermination(30, SECONDS), "the threads end");
         workers.shutdown();
-        assertThat(workers.awaitTermination(30, SECONDS)).isTrue();
+        requireInTime(workers.awaitTermination(30, SECONDS), "the threads end");
         timer.shutdownNow();
-        assertThat(timer.awaitTermination(30, SECONDS)).isTrue();
+        requireInTime(timer.awaitTermination(30, SECONDS), "the threads end");
         leaders.forEach(FakePartitionLeader::close);
     }
 }

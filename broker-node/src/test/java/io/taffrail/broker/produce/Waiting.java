@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.produce;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -15,7 +16,7 @@ final class Waiting {
         long endNanos = System.nanoTime() + AT_MOST.toNanos();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - endNanos > 0) {
-                throw new AssertionError("it did not come true within " + AT_MOST);
+                throw new EnvironmentFailure("it did not come true within " + AT_MOST);
             }
             LockSupport.parkNanos(1_000_000);
         }

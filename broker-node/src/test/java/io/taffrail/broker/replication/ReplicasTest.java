@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -242,7 +243,7 @@ class ReplicasTest {
                         worker);
         try (upkeep) {
             clock.fails = true;
-            assertThat(rounds.await(60, TimeUnit.SECONDS)).as("upkeep continues").isTrue();
+            requireInTime(rounds.await(60, TimeUnit.SECONDS), "upkeep continues");
         } finally {
             worker.shutdownNow();
         }
@@ -322,7 +323,7 @@ class ReplicasTest {
         assertThat(leader.ended().orElseThrow().error()).isEqualTo(LogError.UNKNOWN_TOPIC);
         assertThat(replicas.counts().all()).isZero();
         blocking.shutdown();
-        assertThat(blocking.awaitTermination(30, TimeUnit.SECONDS)).isTrue();
+        requireInTime(blocking.awaitTermination(30, TimeUnit.SECONDS), "the threads end");
         assertThat(directory.logsDirectory()).isEmptyDirectory();
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -174,7 +175,7 @@ class SlowDiskTest {
                                         () -> true)
                                 .join())
                 .isInstanceOf(AppendTicket.Accepted.class);
-        assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
+        requireInTime(hangs.await(30, TimeUnit.SECONDS), "the disk hangs");
     }
 
     private void awaitRelease() {
@@ -238,7 +239,7 @@ class SlowDiskTest {
         log.appendAsLeader(batch(), 1);
         clock.advance(log.config().segmentAge()); // so the next append rolls
         Future<?> append = fsyncs.submit(() -> log.appendAsLeader(batch(), 1));
-        assertThat(hangs.await(30, TimeUnit.SECONDS)).isTrue();
+        requireInTime(hangs.await(30, TimeUnit.SECONDS), "the disk hangs");
 
         pass(6);
 

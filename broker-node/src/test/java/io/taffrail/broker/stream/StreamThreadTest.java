@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.stream;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -28,7 +29,7 @@ class StreamThreadTest {
                     });
             thread.execute(ran::countDown);
             thread.execute(ran::countDown);
-            assertThat(ran.await(30, TimeUnit.SECONDS)).isTrue();
+            requireInTime(ran.await(30, TimeUnit.SECONDS), "the task runs");
         } finally {
             executor.shutdownNow();
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 
@@ -14,7 +15,7 @@ public final class Eventually {
         long end = System.nanoTime() + DEADLINE.toNanos();
         while (!holds.getAsBoolean()) {
             if (System.nanoTime() - end > 0) {
-                throw new AssertionError("not within " + DEADLINE + ": " + what);
+                throw new EnvironmentFailure("not within " + DEADLINE + ": " + what);
             }
             Thread.sleep(2);
         }

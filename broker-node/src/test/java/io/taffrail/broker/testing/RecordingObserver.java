@@ -4,6 +4,7 @@ package io.taffrail.broker.testing;
 import io.grpc.stub.StreamObserver;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.LogFailure;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -35,7 +36,7 @@ public final class RecordingObserver<R> implements StreamObserver<R> {
     public R next() throws Exception {
         R answer = answers.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
         if (answer == null) {
-            throw new AssertionError("no answer came, the stream: " + end);
+            throw new EnvironmentFailure("no answer came, the stream: " + end);
         }
         return answer;
     }

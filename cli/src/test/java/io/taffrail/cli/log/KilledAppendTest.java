@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.log;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -83,7 +84,7 @@ class KilledAppendTest {
     private static void awaitGrowth(Path log) throws Exception {
         long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
         while (sizeOf(log) < 1_000_000) {
-            assertThat(System.nanoTime()).as("the log grows").isLessThan(deadline);
+            requireInTime(System.nanoTime() < deadline, "the log grows");
             Thread.sleep(10);
         }
     }

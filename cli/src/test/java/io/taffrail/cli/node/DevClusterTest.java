@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -104,7 +105,7 @@ class DevClusterTest {
 
             first.destroy();
 
-            assertThat(first.waitFor(60, TimeUnit.SECONDS)).isTrue();
+            requireInTime(first.waitFor(60, TimeUnit.SECONDS), "the process ends");
             assertThat(nodes).noneMatch(ProcessHandle::isAlive);
         } finally {
             end(first);

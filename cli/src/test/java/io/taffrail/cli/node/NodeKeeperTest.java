@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -61,7 +62,7 @@ class NodeKeeperTest {
 
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (cluster.pid(1) == killed) {
-            assertThat(System.nanoTime()).as("in time").isLessThan(deadline);
+            requireInTime(System.nanoTime() < deadline, "the node is started again");
             Thread.onSpinWait();
         }
         cluster.awaitReady();

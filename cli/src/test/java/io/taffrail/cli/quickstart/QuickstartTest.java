@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.quickstart;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -216,7 +217,7 @@ class QuickstartTest {
             List<ProcessHandle> nodes = quickstart.children().toList();
             assertThat(nodes).as(said()).isNotEmpty().allMatch(ProcessHandle::isAlive);
             end.accept(quickstart);
-            assertThat(quickstart.waitFor(60, TimeUnit.SECONDS)).isTrue();
+            requireInTime(quickstart.waitFor(60, TimeUnit.SECONDS), "the process ends");
             return nodes;
         } finally {
             quickstart.destroyForcibly();

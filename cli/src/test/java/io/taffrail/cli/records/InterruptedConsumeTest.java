@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.records;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -43,7 +44,7 @@ class InterruptedConsumeTest {
                 consume.toHandle().destroy();
 
                 assertThat(lines.readLine()).isNull();
-                assertThat(consume.waitFor(60, TimeUnit.SECONDS)).isTrue();
+                requireInTime(consume.waitFor(60, TimeUnit.SECONDS), "the process ends");
                 assertThat(consume.exitValue()).isEqualTo(ENDED_BY_SIGTERM);
             } finally {
                 consume.destroyForcibly();
@@ -62,7 +63,7 @@ class InterruptedConsumeTest {
                 assertThat(lines.readLine()).isEqualTo("a");
                 consume.getInputStream().close();
 
-                assertThat(consume.waitFor(60, TimeUnit.SECONDS)).isTrue();
+                requireInTime(consume.waitFor(60, TimeUnit.SECONDS), "the process ends");
                 assertThat(consume.exitValue()).isZero();
             } finally {
                 consume.destroyForcibly();
@@ -88,7 +89,7 @@ class InterruptedConsumeTest {
                             .as("ended without the answer")
                             .isFalse();
                 }
-                assertThat(consume.waitFor(60, TimeUnit.SECONDS)).isTrue();
+                requireInTime(consume.waitFor(60, TimeUnit.SECONDS), "the process ends");
                 assertThat(groups.members()).isEmpty();
             } finally {
                 consume.destroyForcibly();

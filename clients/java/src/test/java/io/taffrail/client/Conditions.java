@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.util.function.BooleanSupplier;
 
 /** Waits for other threads, with a deadline that is long enough for a loaded machine. */
@@ -13,7 +14,7 @@ final class Conditions {
         long deadline = System.nanoTime() + DEADLINE_MS * 1_000_000;
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - deadline > 0) {
-                throw new AssertionError("waited in vain for: " + what);
+                throw new EnvironmentFailure("waited in vain for: " + what);
             }
             Thread.onSpinWait();
             try {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -177,6 +178,6 @@ class WorkerLeaseTest {
 
     private static void expect(BlockingQueue<String> events, String next)
             throws InterruptedException {
-        assertThat(events.poll(10, SECONDS)).isEqualTo(next);
+        assertThat(receivedInTime(events.poll(10, SECONDS), "an event")).isEqualTo(next);
     }
 }

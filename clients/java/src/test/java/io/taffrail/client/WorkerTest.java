@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -110,7 +111,7 @@ class WorkerTest {
 
     private void expectReportAfter(WorkResponse.Builder response) throws Exception {
         stream.get().onNext(response.build());
-        assertThat(reports.poll(10, SECONDS))
+        assertThat(receivedInTime(reports.poll(10, SECONDS), "a report"))
                 .isEqualTo(
                         SettleRequest.newBuilder()
                                 .setQueue("mail")

@@ -3,6 +3,7 @@ package io.taffrail.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -122,7 +123,8 @@ final class Helm {
             Process process = builder.start();
             if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 process.destroyForcibly();
-                throw new AssertionError(words + " did not end within " + TIMEOUT_SECONDS + " s");
+                throw new EnvironmentFailure(
+                        words + " did not end within " + TIMEOUT_SECONDS + " s");
             }
             return new Outcome(process.exitValue(), Files.readString(output));
         } catch (InterruptedException e) {

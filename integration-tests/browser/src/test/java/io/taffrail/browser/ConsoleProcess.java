@@ -2,6 +2,7 @@
 package io.taffrail.browser;
 
 import io.taffrail.node.Taffrail;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.net.URI;
@@ -32,9 +33,10 @@ record ConsoleProcess(Taffrail.Running running, String url) implements AutoClose
                                         || ADDRESS.matcher(Files.readString(running.err())).find());
         Matcher address = ADDRESS.matcher(Files.readString(running.err()));
         if (!address.find()) {
+            boolean isAlive = running.process().isAlive();
             running.close();
-            throw new AssertionError(
-                    "the console did not start: " + Files.readString(running.err()));
+            throw EnvironmentFailure.ofStart(
+                    "the console", isAlive, Files.readString(running.err()));
         }
         return new ConsoleProcess(running, address.group(1));
     }

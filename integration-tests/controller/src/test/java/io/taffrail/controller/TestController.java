@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -59,7 +60,7 @@ final class TestController implements AutoCloseable {
     static void await(BooleanSupplier condition, String what) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime() - deadline).as(what).isNegative();
+            requireInTime(System.nanoTime() - deadline < 0, what);
             Thread.sleep(10);
         }
     }
@@ -124,7 +125,7 @@ final class TestController implements AutoCloseable {
 
         SessionResponse answer() throws InterruptedException {
             last = answers.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
-            assertThat(last).as("an answer; the stream ended with %s", end).isNotNull();
+            requireInTime(last != null, "an answer; the stream ended with " + end);
             return last;
         }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -317,7 +318,7 @@ final class TestQuorum implements AutoCloseable {
     static void await(Condition condition, String what) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         while (!condition.holds()) {
-            assertThat(System.nanoTime() - deadline).as(what).isNegative();
+            requireInTime(System.nanoTime() - deadline < 0, what);
             Thread.sleep(20);
         }
     }

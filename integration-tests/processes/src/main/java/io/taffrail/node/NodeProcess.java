@@ -2,6 +2,7 @@
 package io.taffrail.node;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -198,10 +199,10 @@ public final class NodeProcess implements AutoCloseable {
 
     private void goOnUntil(long deadline) throws IOException {
         if (!process.isAlive() || System.nanoTime() > deadline) {
-            throw new AssertionError(
-                    (process.isAlive() ? "not ready in time" : "ended with " + process.exitValue())
-                            + ":\n"
-                            + log());
+            throw process.isAlive()
+                    ? EnvironmentFailure.ofSlowProgram("not ready in time", log())
+                    : EnvironmentFailure.ofFailedProgram(
+                            "ended with " + process.exitValue(), log());
         }
         pause();
     }
@@ -306,7 +307,7 @@ public final class NodeProcess implements AutoCloseable {
     public int awaitEnd() {
         try {
             if (!process.waitFor(STOP.toSeconds(), TimeUnit.SECONDS)) {
-                throw new AssertionError("the node does not end within " + STOP);
+                throw new EnvironmentFailure("the node does not end within " + STOP);
             }
             LIVING.remove(process);
         } catch (InterruptedException e) {

@@ -23,7 +23,7 @@ record BitFlip(int node) implements Fault {
         Deadline.await("node " + node + " has records", () -> isSound(data, partition));
         EntryDamage.VALUE.inNode(data, stage.topic(), 0);
         assertThat(isSound(data, partition)).as("the changed log is sound").isFalse();
-        Deadline.await("node " + node + " has repaired its log", () -> isSound(data, partition));
+        Deadline.require("node " + node + " has repaired its log", () -> isSound(data, partition));
     }
 
     private boolean isSound(Path data, TopicPartition partition) {

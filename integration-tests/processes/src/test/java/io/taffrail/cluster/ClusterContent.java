@@ -56,7 +56,7 @@ record ClusterContent(Map<String, Set<String>> records, Map<String, Long> offset
                     .forEach(
                             (partition, end) ->
                                     consumer.assign(partition, StartFrom.earliest(), end));
-            Deadline.await(
+            Deadline.require(
                     topic.topic() + " is read to its end",
                     () -> {
                         for (ConsumerRecord record : consumer.poll(Duration.ofMillis(200))) {

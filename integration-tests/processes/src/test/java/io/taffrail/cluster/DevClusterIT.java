@@ -7,6 +7,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.node.SampleFile;
 import io.taffrail.node.Taffrail;
 import io.taffrail.node.Taffrail.Running;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -122,7 +123,7 @@ class DevClusterIT {
     private static boolean isReady(Running cluster) throws IOException {
         String said = Files.readString(cluster.err());
         if (!cluster.process().isAlive()) {
-            throw new AssertionError("it has ended: " + said);
+            throw EnvironmentFailure.ofFailedProgram("it has ended", said);
         }
         return said.contains("Press Ctrl-C to stop");
     }

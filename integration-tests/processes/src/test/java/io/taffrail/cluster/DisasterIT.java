@@ -360,11 +360,11 @@ class DisasterIT {
      */
     private Ledger awaitOutputs(int count) throws Exception {
         for (String output : List.of(Shop.JOBS_DONE, Shop.EVENTS_SEEN)) {
-            Deadline.await(
+            Deadline.require(
                     output + " has " + count + " numbers",
                     () -> numbersIn(cluster, output).containsAll(range(0, count)));
         }
-        Deadline.await(count + " transfers are posted", () -> ledger().hasAll(count));
+        Deadline.require(count + " transfers are posted", () -> ledger().hasAll(count));
         return ledger();
     }
 

@@ -44,7 +44,7 @@ interface FaultTests {
             EntryDamage.VALUE.inNode(node.data(), topic, 1 + node.id());
         }
 
-        Deadline.await(
+        Deadline.require(
                 "all records are readable",
                 () ->
                         cluster()

@@ -66,7 +66,7 @@ interface GroupTests {
     }
 
     private static void awaitLines(Operator.Command command, long count) throws Exception {
-        Deadline.await(
+        Deadline.require(
                 count + " records are printed", () -> command.out().lines().count() == count);
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -90,7 +91,7 @@ class KilledLeaderIT {
             } catch (StatusRuntimeException e) {
                 assertThat(e.getStatus().getCode())
                         .isIn(Status.Code.UNAVAILABLE, Status.Code.DEADLINE_EXCEEDED);
-                assertThat(System.nanoTime()).as("%s", e).isLessThan(deadline);
+                requireInTime(System.nanoTime() < deadline, "an answer other than " + e);
                 TimeUnit.MILLISECONDS.sleep(20); // pause between two attempts of a client
             }
         }

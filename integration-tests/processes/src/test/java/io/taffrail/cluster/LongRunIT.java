@@ -432,7 +432,7 @@ class LongRunIT {
     }
 
     private void requireFinishedQueue(String queue) throws Exception {
-        Deadline.await(
+        Deadline.require(
                 queue + " has no open tasks",
                 () ->
                         admin().describeQueue(queue).join().partitions().stream()

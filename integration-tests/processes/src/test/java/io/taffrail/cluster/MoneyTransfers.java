@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.GroupTopic;
@@ -124,7 +125,7 @@ final class MoneyTransfers implements AutoCloseable {
             awaitAllSoFar();
         }
         feeder.shutdown();
-        assertThat(feeder.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+        requireInTime(feeder.awaitTermination(1, TimeUnit.MINUTES), "the threads end");
         transfers.forEach(TaffrailClient::await);
         awaitAllSoFar();
         awaitEndOfAllLogs();
@@ -202,7 +203,7 @@ final class MoneyTransfers implements AutoCloseable {
      */
     private void awaitAllSoFar() throws Exception {
         int count = transfers.size() + (feeder.isShutdown() ? 0 : 20);
-        Deadline.await(
+        Deadline.require(
                 "the postings of " + count + " transfers",
                 () -> {
                     read();
@@ -239,7 +240,7 @@ final class MoneyTransfers implements AutoCloseable {
                                         .withPartition(partition)));
             }
         }
-        Deadline.await(
+        Deadline.require(
                 "no transaction is open",
                 () -> {
                     read();

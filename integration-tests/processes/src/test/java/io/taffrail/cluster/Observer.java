@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
@@ -97,9 +97,10 @@ final class Observer implements AutoCloseable {
                                             last.set(partition(broker, topic, partition));
                                             return condition.test(last.get());
                                         }));
-        assertThat(met)
-                .as("%s-%d %s; broker %d sees %s", topic, partition, what, broker, last.get())
-                .isTrue();
+        requireInTime(
+                met,
+                "%s-%d %s; broker %d sees %s"
+                        .formatted(topic, partition, what, broker, last.get()));
     }
 
     /** Waits until every replica of a topic is in sync. */
@@ -113,9 +114,10 @@ final class Observer implements AutoCloseable {
                                             last.set(topic(broker, topic).partitions());
                                             return last.get().stream().allMatch(Observer::isInSync);
                                         }));
-        assertThat(met)
-                .as("all replicas of %s are in sync; broker %d sees %s", topic, broker, last.get())
-                .isTrue();
+        requireInTime(
+                met,
+                "all replicas of %s are in sync; broker %d sees %s"
+                        .formatted(topic, broker, last.get()));
     }
 
     private static boolean isInSync(PartitionDescription partition) {

@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.workload.Deadline;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
@@ -77,7 +78,7 @@ final class Operator {
         /** Waits until the command ends. Fails with its output if the exit code is not 0. */
         Command requireDone() {
             if (exitCode() != 0) {
-                throw new AssertionError("exit code " + exitCode() + ": " + out() + err());
+                throw EnvironmentFailure.ofFailedProgram("exit code " + exitCode(), out() + err());
             }
             return this;
         }

@@ -106,7 +106,7 @@ final class StorageTraffic {
 
     /** Call it after the faults, because each new leader lets tombstones age anew. */
     void requireCompacted(Duration tombstoneRetention) throws Exception {
-        Deadline.await(
+        Deadline.require(
                 "the quiet table has only its last value",
                 tombstoneRetention.multipliedBy(2),
                 () -> read(QUIET_TABLE, StartFrom.earliest()).size() == 1);
@@ -145,7 +145,7 @@ final class StorageTraffic {
         try (Consumer consumer = client.newConsumer()) {
             consumer.assign(
                     partition, start, consumer.endOffsets(List.of(partition)).get(partition));
-            Deadline.await(
+            Deadline.require(
                     topic + " is read to its end",
                     () -> {
                         records.addAll(consumer.poll(PAUSE));

@@ -88,7 +88,7 @@ final class ReleasedReaders implements AutoCloseable {
     /** Checks that these readers get exactly the values and wait for more, and the group's lag. */
     void requireWaiting(long lag, String... values) throws Exception {
         for (Path output : byOutput.keySet()) {
-            Deadline.await(
+            Deadline.require(
                     output + " has all values",
                     () -> Files.readAllLines(output).size() >= values.length);
         }

@@ -3,6 +3,7 @@ package io.taffrail.compatibility;
 
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.ReleasedBuild;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.workload.Deadline;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +36,9 @@ record ReleasedServer(Process process, String address) implements AutoCloseable 
                         () -> !process.isAlive() || ADDRESS.matcher(Files.readString(log)).find());
         Matcher address = ADDRESS.matcher(Files.readString(log));
         if (!address.find()) {
+            boolean isAlive = process.isAlive();
             process.destroyForcibly();
-            throw new AssertionError(name + " did not start: " + Files.readString(log));
+            throw EnvironmentFailure.ofStart(name, isAlive, Files.readString(log));
         }
         return new ReleasedServer(process, address.group(1));
     }

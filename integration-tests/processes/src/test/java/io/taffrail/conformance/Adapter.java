@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.conformance;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -95,7 +95,7 @@ final class Adapter implements AutoCloseable {
     /** Lets the program end, and returns its stderr. */
     String exit() throws IOException, InterruptedException {
         var unused = start("exit", Json.of());
-        assertThat(process.waitFor(90, TimeUnit.SECONDS)).as("the program ends").isTrue();
+        requireInTime(process.waitFor(90, TimeUnit.SECONDS), "the program ends");
         return Files.readString(errors);
     }
 

@@ -127,7 +127,7 @@ class ApplicationsIT {
 
         customers.close();
         terminate(first);
-        Deadline.await("all tables have all records", () -> allTablesHave(loggedIds()));
+        Deadline.require("all tables have all records", () -> allTablesHave(loggedIds()));
         terminate(second);
         compareTablesWithTheLog();
     }
@@ -191,10 +191,10 @@ class ApplicationsIT {
     /** Waits for further orders, and until they and all earlier ones are in each table. */
     private void awaitProgress(String event) throws Exception {
         int wanted = customers.acknowledged().size() + 50;
-        Deadline.await(
+        Deadline.require(
                 "new orders after " + event, () -> customers.acknowledged().size() >= wanted);
         List<Long> ids = List.copyOf(customers.acknowledged());
-        Deadline.await("all orders are in the tables after " + event, () -> allTablesHave(ids));
+        Deadline.require("all orders are in the tables after " + event, () -> allTablesHave(ids));
     }
 
     private boolean allTablesHave(List<Long> ids) throws IOException {

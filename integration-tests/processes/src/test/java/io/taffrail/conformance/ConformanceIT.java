@@ -39,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.opentest4j.MultipleFailuresError;
 import org.opentest4j.TestAbortedException;
 
 /**
@@ -228,7 +229,10 @@ class ConformanceIT {
                     .isInstanceOf(AssertionError.class);
         }
         if (!failures.isEmpty()) {
-            AssertionError all = new AssertionError(script.getName() + " fails: " + failures);
+            AssertionError all =
+                    new MultipleFailuresError(
+                            script.getName() + " fails with " + failures.keySet(),
+                            List.copyOf(failures.values()));
             failures.values().forEach(all::addSuppressed);
             throw all;
         }

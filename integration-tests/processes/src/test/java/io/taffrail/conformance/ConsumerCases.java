@@ -21,7 +21,7 @@ record ConsumerCases(Run run) {
         List<JsonNode> stored = run.judge().all(run.name());
         Supplier<List<JsonNode>> done =
                 () -> Stream.of(members).flatMap(member -> member.done().stream()).toList();
-        Deadline.await("all is done", () -> Set.copyOf(done.get()).containsAll(stored));
+        Deadline.require("all is done", () -> Set.copyOf(done.get()).containsAll(stored));
         assertThat(done.get()).hasSameSizeAs(stored);
     }
 

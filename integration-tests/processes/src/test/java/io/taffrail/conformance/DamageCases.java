@@ -19,7 +19,7 @@ record DamageCases(Run run) {
         Member member = client.join();
         member.awaitDone(written.size());
         assertThat(member.done()).isEqualTo(written);
-        Deadline.await(
+        Deadline.require(
                 "the replica is repaired",
                 () -> partition().getLeaderEpoch() > 0 && partition().getIsrCount() == 3);
     }

@@ -88,7 +88,7 @@ final class Judge {
 
     /** Waits until all records of a queue are done or dead. */
     void awaitFinished(String name) throws Exception {
-        Deadline.await("queue " + name + " is finished", () -> isFinished(name));
+        Deadline.require("queue " + name + " is finished", () -> isFinished(name));
     }
 
     boolean isFinished(String name) {

@@ -44,13 +44,19 @@ final class Member {
 
     void await(String what, Callable<Boolean> condition) throws Exception {
         Deadline.await(what, () -> end.isDone() || condition.call());
+        requireMet(what, condition);
+    }
+
+    private void requireMet(String what, Callable<Boolean> condition) throws Exception {
         assertThat(condition.call())
                 .as("%s, but the member ended: %s", what, end.getNow(null))
                 .isTrue();
     }
 
     void awaitDone(int count) throws Exception {
-        await(count + " records are done", () -> done().size() >= count);
+        String what = count + " records are done";
+        Deadline.require(what, () -> end.isDone() || done().size() >= count);
+        requireMet(what, () -> done().size() >= count);
     }
 
     void awaitEvents(String kind, int count) throws Exception {

@@ -103,7 +103,7 @@ final class QueueUnderFaults implements AutoCloseable {
                 replaceDead();
             }
             producer.flush();
-            Deadline.await(
+            Deadline.require(
                     "the queue is finished",
                     Duration.ofMinutes(5),
                     () -> {
@@ -166,7 +166,7 @@ final class QueueUnderFaults implements AutoCloseable {
     /** Waits until workers are busy, so that the next fault meets tasks in all states. */
     private void awaitMoreAttempts() throws Exception {
         int before = attemptCount();
-        Deadline.await(
+        Deadline.require(
                 "the workers go on",
                 () -> {
                     replaceDead();

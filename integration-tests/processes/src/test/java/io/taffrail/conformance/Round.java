@@ -87,7 +87,7 @@ final class Round {
         next.set(action);
         barrier.arriveAndAwaitAdvance();
         if (actionFailure != null) {
-            throw new AssertionError("a shared step failed", actionFailure);
+            throw new AssertionError(actionFailure); // without a text, so that its kind counts
         }
     }
 

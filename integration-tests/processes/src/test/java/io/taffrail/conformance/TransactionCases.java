@@ -39,7 +39,7 @@ record TransactionCases(Run run) {
     /** Waits until the last of the values is readable, and checks that there are no others. */
     private void assertReadable(String topic, int partition, String... values) throws Exception {
         String last = values[values.length - 1];
-        Deadline.await(
+        Deadline.require(
                 last + " is readable", () -> run.judge().values(topic, partition).contains(last));
         assertThat(run.judge().values(topic, partition)).containsExactly(values);
     }
@@ -71,7 +71,7 @@ record TransactionCases(Run run) {
 
         assertReadable(run.name(), 0, "a", "c");
         assertReadable(run.name(), 1, "b", "d");
-        Deadline.await("all keys are readable", () -> run.judge().all(output()).size() >= 30);
+        Deadline.require("all keys are readable", () -> run.judge().all(output()).size() >= 30);
         ProducerCases.assertOnceAndInOrder(run.judge(), output(), keys);
         assertThat(run.judge().records(run.name(), 0).get(0).getTimestampMs()).isEqualTo(77);
         assertThat(run.judge().records(run.name(), 0).get(0).getHeaders(0).getKey())

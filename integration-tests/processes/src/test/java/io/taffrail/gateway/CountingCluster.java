@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.gateway;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.Consumer;
@@ -116,7 +117,7 @@ final class CountingCluster implements AutoCloseable {
 
     void awaitAllSoFar() throws Exception {
         int count = sent.size() + (feeder.isShutdown() ? 0 : 20);
-        Deadline.await(
+        Deadline.require(
                 count + " numbers are copied",
                 Duration.ofMinutes(3),
                 () -> {
@@ -137,10 +138,10 @@ final class CountingCluster implements AutoCloseable {
     /** Ends the input, and checks that all of it is copied once. */
     void finish() throws Exception {
         feeder.shutdown();
-        assertThat(feeder.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+        requireInTime(feeder.awaitTermination(1, TimeUnit.MINUTES), "the threads end");
         sent.forEach(TaffrailClient::await);
         awaitAllSoFar();
-        Deadline.await(
+        Deadline.require(
                 "no transaction is open",
                 () ->
                         TaffrailClient.await(own.admin().listTransactions(""))

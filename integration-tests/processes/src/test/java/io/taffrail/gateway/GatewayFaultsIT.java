@@ -119,7 +119,7 @@ class GatewayFaultsIT {
      */
     private void awaitProgress(TaffrailClient client) throws Exception {
         long goal = events("producer", "producer_send_success").size() + 500L;
-        Deadline.await(
+        Deadline.require(
                 "the group reads new records",
                 Duration.ofMinutes(2),
                 () -> committed(client) >= goal);
@@ -316,7 +316,7 @@ class GatewayFaultsIT {
             tools.get(0).toHandle().destroy();
             tools.get(0).waitFor();
             List<JsonNode> acknowledged = events("producer", "producer_send_success");
-            Deadline.await(
+            Deadline.require(
                     "the group has read everything",
                     () -> committed(client) >= acknowledged.size());
             check(acknowledged, clients);

@@ -67,7 +67,7 @@ class GatewayMemoryIT {
                 KafkaClients.read(stalling, 1);
             }
             Map<List<Integer>, Long> nextOffsets = new HashMap<>();
-            Deadline.await(
+            Deadline.require(
                     "the others have read everything",
                     Duration.ofMinutes(5),
                     () -> {

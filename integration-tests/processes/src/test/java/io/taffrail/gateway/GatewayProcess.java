@@ -4,6 +4,7 @@ package io.taffrail.gateway;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.Command;
 import io.taffrail.node.Taffrail;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,9 +41,10 @@ record GatewayProcess(Taffrail.Running running, HostPort address) implements Aut
                                         || ADDRESS.matcher(Files.readString(running.err())).find());
         Matcher address = ADDRESS.matcher(Files.readString(running.err()));
         if (!address.find()) {
+            boolean isAlive = running.process().isAlive();
             running.close();
-            throw new AssertionError(
-                    "the gateway did not start: " + Files.readString(running.err()));
+            throw EnvironmentFailure.ofStart(
+                    "the gateway", isAlive, Files.readString(running.err()));
         }
         return new GatewayProcess(running, HostPort.parse(address.group(1)));
     }

@@ -132,7 +132,7 @@ record KafkaClients(Map<String, Object> common) {
     static List<ConsumerRecord<String, String>> read(
             KafkaConsumer<String, String> consumer, int count) throws Exception {
         List<ConsumerRecord<String, String>> records = new ArrayList<>();
-        Deadline.await(
+        Deadline.require(
                 count + " records arrive",
                 () -> {
                     consumer.poll(POLL).forEach(records::add);

@@ -96,7 +96,7 @@ class KafkaGatewayIT {
             Supplier<List<io.taffrail.client.ConsumerRecord>> consumer, int count)
             throws Exception {
         List<io.taffrail.client.ConsumerRecord> records = new ArrayList<>();
-        Deadline.await(
+        Deadline.require(
                 count + " records arrive",
                 () -> {
                     records.addAll(consumer.get());

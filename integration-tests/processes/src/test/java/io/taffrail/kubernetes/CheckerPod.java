@@ -129,7 +129,7 @@ final class CheckerPod {
     /** Waits until all records that are due by now have been acknowledged and read. */
     private List<Report> awaitProgress() throws Exception {
         int seconds = reports().size() + 1;
-        Deadline.await(
+        Deadline.require(
                 name + " has caught up",
                 () -> {
                     Terminal.rest();
@@ -171,7 +171,7 @@ final class CheckerPod {
     /** Lets the checker end, which must pass, and returns its number of records. */
     long finish() throws Exception {
         terminal.kubectl("exec " + name + " -- /bin/sh -c ': >/tmp/stop'");
-        Deadline.await(name + " has passed", () -> log().contains("\npassed "));
+        Deadline.require(name + " has passed", () -> log().contains("\npassed "));
         String count = log().replaceFirst("(?s).*\npassed (\\d+).*", "$1");
         System.out.println(name + " passed with " + count + " records");
         assertThat(pausesMs)

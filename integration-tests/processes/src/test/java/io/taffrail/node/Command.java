@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
-import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +37,9 @@ public final class Command {
     public record Outcome(int exitCode, String output) {
         /** Returns the output, or fails with it if the exit code is not 0. */
         public String requireDone() {
-            assertThat(exitCode).as(output).isZero();
+            if (exitCode != 0) {
+                throw EnvironmentFailure.ofFailedProgram("exit code " + exitCode, output);
+            }
             return output;
         }
     }
@@ -82,13 +85,14 @@ public final class Command {
                             .redirectError(output.toFile())
                             .redirectOutput(printed.orElse(output).toFile());
             builder.environment().putAll(environment);
-            return new Outcome(exitCode(builder.start()), Files.readString(output));
+            return new Outcome(exitCode(builder.start(), output), Files.readString(output));
         } finally {
             Files.delete(output);
         }
     }
 
-    private int exitCode(Process process) {
+    private int exitCode(Process process, Path output) throws IOException {
+
         try {
             if (process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 return process.exitValue();
@@ -97,7 +101,9 @@ public final class Command {
             Thread.currentThread().interrupt();
         }
         process.destroyForcibly();
-        throw new AssertionError(words + " did not end within " + TIMEOUT);
+        String soFar = new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
+
+        throw EnvironmentFailure.ofSlowProgram(words + " did not end in time", soFar);
     }
 
     /**

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -199,7 +200,7 @@ class LauncherTest {
             letOwnerWrite();
             Files.delete(target.resolve("launcher-lock/pid"));
             Files.delete(target.resolve("launcher-lock"));
-            assertThat(process.waitFor(30, TimeUnit.SECONDS)).as("ended").isTrue();
+            requireInTime(process.waitFor(30, TimeUnit.SECONDS), "it ends");
         } finally {
             process.destroyForcibly();
         }
@@ -286,7 +287,7 @@ class LauncherTest {
 
     private Ended end(Process process) throws Exception {
         try {
-            assertThat(process.waitFor(30, TimeUnit.SECONDS)).as("it ends: " + output()).isTrue();
+            requireInTime(process.waitFor(30, TimeUnit.SECONDS), "it ends: " + output());
         } finally {
             process.destroyForcibly();
         }

@@ -96,7 +96,7 @@ class ManyAbortsIT {
                         .addRecordsBuilder()
                         .setValue(ByteString.copyFromUtf8(String.valueOf(round)));
                 var unusedCommit = transactions.transact(commit.build());
-                Deadline.await(
+                Deadline.require(
                         "the commit behind the aborts is readable",
                         () -> read(channel, fromOffset).getRecordsCount() > 0);
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.workload.Deadline;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,8 +39,9 @@ public record Nginx(Process process) implements AutoCloseable {
                         .start();
         if (!Deadline.isMet(() -> !process.isAlive() || Files.exists(folder.resolve("pid")))
                 || !process.isAlive()) {
+            boolean isAlive = process.isAlive();
             process.destroyForcibly();
-            throw new AssertionError("nginx did not start: " + Files.readString(log));
+            throw EnvironmentFailure.ofStart("nginx", isAlive, Files.readString(log));
         }
         return new Nginx(process);
     }

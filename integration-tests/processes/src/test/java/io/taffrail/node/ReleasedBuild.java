@@ -2,6 +2,7 @@
 package io.taffrail.node;
 
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.File;
 import java.io.IOException;
@@ -151,7 +152,7 @@ public final class ReleasedBuild {
             Process process = builder.start();
             if (!process.waitFor(BUILD_MINUTES, TimeUnit.MINUTES)) {
                 process.destroyForcibly();
-                throw new AssertionError(String.join(" ", builder.command()) + " does not end");
+                throw new EnvironmentFailure(String.join(" ", builder.command()) + " does not end");
             }
             return new Outcome(process.exitValue(), Files.readString(output));
         } finally {

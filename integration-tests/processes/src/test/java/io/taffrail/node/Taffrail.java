@@ -4,6 +4,7 @@ package io.taffrail.node;
 import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -49,7 +50,7 @@ public final class Taffrail {
         /** Returns this result, or fails with the command's stderr if its exit code is not 0. */
         public Outcome requireDone() {
             if (exitCode != 0) {
-                throw new AssertionError("exit code " + exitCode + ": " + err);
+                throw EnvironmentFailure.ofFailedProgram("exit code " + exitCode, err);
             }
             return this;
         }
@@ -60,7 +61,8 @@ public final class Taffrail {
         public Outcome await() throws IOException, InterruptedException {
             try {
                 if (!process.waitFor(MOST_SECONDS, TimeUnit.SECONDS)) {
-                    throw new AssertionError("it does not end: " + Files.readString(err));
+                    throw EnvironmentFailure.ofSlowProgram(
+                            "it does not end", Files.readString(err));
                 }
                 return new Outcome(process.exitValue(), out, Files.readString(err));
             } finally {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.workload;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -14,13 +15,29 @@ public final class Deadline {
 
     private Deadline() {}
 
-    /** Waits until {@code condition} holds. */
+    /** Waits until {@code condition} holds. A miss is an {@link EnvironmentFailure}. */
     public static void await(String what, Callable<Boolean> condition) throws Exception {
         await(what, USUAL, condition);
     }
 
     /** Waits until {@code condition} holds, for at most {@code most}. */
     public static void await(String what, Duration most, Callable<Boolean> condition)
+            throws Exception {
+        if (!isMet(most, condition)) {
+            throw new EnvironmentFailure("not within " + most + ": " + what);
+        }
+    }
+
+    /**
+     * Waits for something that the product guarantees, such as that all acknowledged records
+     * arrive. A miss is a finding, so CI does not repeat the test.
+     */
+    public static void require(String what, Callable<Boolean> condition) throws Exception {
+        require(what, USUAL, condition);
+    }
+
+    /** Like {@link #require(String, Callable)}, for at most {@code most}. */
+    public static void require(String what, Duration most, Callable<Boolean> condition)
             throws Exception {
         if (!isMet(most, condition)) {
             throw new AssertionError("not within " + most + ": " + what);

@@ -103,7 +103,7 @@ public final class SteadyReader implements AutoCloseable {
 
     /** Waits until it has read so many records. Fails if the reader failed. */
     public void awaitCount(long records) throws Exception {
-        Deadline.await(name + " has read " + records + " records", () -> hasRead(records));
+        Deadline.require(name + " has read " + records + " records", () -> hasRead(records));
     }
 
     /**

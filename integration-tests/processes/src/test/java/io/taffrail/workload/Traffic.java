@@ -93,7 +93,7 @@ public final class Traffic implements AutoCloseable {
         Map<Loop, Integer> before =
                 senders.stream().collect(Collectors.toMap(loop -> loop, loop -> loop.steps.get()));
         for (Loop loop : senders) {
-            Deadline.await(
+            Deadline.require(
                     loop.thread.getName() + " continues",
                     () -> loop.result.isDone() || loop.steps.get() > before.get(loop));
         }

@@ -91,7 +91,7 @@ public final class TransactionLoad implements AutoCloseable {
     /** Waits for two more commits. Throws the failure that has ended the writer, if any. */
     public void awaitProgress() throws Exception {
         int wanted = committed.size() + 2;
-        Deadline.await(
+        Deadline.require(
                 "transactions are committed", () -> writing.isDone() || committed.size() >= wanted);
         if (writing.isDone()) {
             writing.get();
@@ -130,7 +130,7 @@ public final class TransactionLoad implements AutoCloseable {
 
     private static List<ConsumerRecord> readToEnd(Consumer consumer) throws Exception {
         List<ConsumerRecord> records = new ArrayList<>();
-        Deadline.await(
+        Deadline.require(
                 "all transactions are decided and read",
                 () -> {
                     records.addAll(consumer.poll(Duration.ofMillis(100)));

@@ -42,7 +42,7 @@ public final class FreePorts {
                 // Another JVM has this block.
             }
         }
-        throw new IllegalStateException("all " + BLOCKS + " blocks of ports are taken");
+        throw new EnvironmentFailure("all " + BLOCKS + " blocks of ports are taken");
     }
 
     /**
@@ -67,7 +67,7 @@ public final class FreePorts {
                 return new HostPort("127.0.0.1", port - count + 1);
             }
         }
-        throw new IllegalStateException("too few ports are free above " + CLAIM.getLocalPort());
+        throw new EnvironmentFailure("too few ports are free above " + CLAIM.getLocalPort());
     }
 
     /**
@@ -78,7 +78,7 @@ public final class FreePorts {
         long deadline = System.nanoTime() + PATIENCE_NANOS;
         while (!isFree(port)) {
             if (System.nanoTime() - deadline >= 0) {
-                throw new IllegalStateException("port " + port + " is still in use");
+                throw new EnvironmentFailure("port " + port + " is still in use");
             }
             Thread.sleep(1);
         }

@@ -17,13 +17,20 @@ public final class Prerequisites {
         }
     }
 
-    /** Returns the exception that skips or fails the test. */
-    public static RuntimeException missing(String obstacle) {
+    /**
+     * Returns the failure for the caller to throw.
+     *
+     * @throws TestAbortedException outside of CI, which skips the test
+     */
+    public static EnvironmentFailure missing(String obstacle) {
         return missing(obstacle, "true".equals(System.getenv("CI")));
     }
 
-    static RuntimeException missing(String obstacle, boolean inCi) {
+    static EnvironmentFailure missing(String obstacle, boolean inCi) {
         String message = "a prerequisite is missing: " + obstacle;
-        return inCi ? new IllegalStateException(message) : new TestAbortedException(message);
+        if (!inCi) {
+            throw new TestAbortedException(message);
+        }
+        return new EnvironmentFailure(message);
     }
 }

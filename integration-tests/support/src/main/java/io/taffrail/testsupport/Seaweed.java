@@ -223,7 +223,10 @@ public final class Seaweed implements AutoCloseable {
                     return;
                 } catch (IOException e) {
                     if (!process.isAlive() || System.nanoTime() - deadline > 0) {
-                        throw new IOException("SeaweedFS has not started, see " + log(), e);
+                        throw EnvironmentFailure.ofStart(
+                                "SeaweedFS (" + e + ")",
+                                process.isAlive(),
+                                Files.readString(log()));
                     }
                 }
                 Thread.sleep(100);

@@ -2,6 +2,7 @@
 package io.taffrail.testsupport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.api.Test;
 import org.opentest4j.TestAbortedException;
@@ -9,10 +10,13 @@ import org.opentest4j.TestAbortedException;
 class PrerequisitesTest {
     @Test
     void aMissingToolSkipsTheTestOnlyOutsideOfCi() {
-        assertThat(Prerequisites.missing("no helm", false))
+        assertThatThrownBy(
+                        () -> {
+                            throw Prerequisites.missing("no helm", false);
+                        })
                 .isInstanceOf(TestAbortedException.class);
         assertThat(Prerequisites.missing("no helm", true))
-                .isNotInstanceOf(TestAbortedException.class)
+                .isInstanceOf(EnvironmentFailure.class)
                 .hasMessageContaining("no helm");
     }
 }

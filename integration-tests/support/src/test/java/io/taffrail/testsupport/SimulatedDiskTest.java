@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.testsupport;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -529,7 +530,7 @@ final class SimulatedDiskTest {
 
     private static void await(CountDownLatch latch) throws IOException {
         try {
-            assertThat(latch.await(10, SECONDS)).isTrue();
+            requireInTime(latch.await(10, SECONDS), "the latch opens");
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

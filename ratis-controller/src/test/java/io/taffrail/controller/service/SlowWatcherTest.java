@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -71,7 +73,8 @@ class SlowWatcherTest {
         channel.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
         server.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS);
         executor.shutdown();
-        assertThat(executor.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        requireInTime(
+                executor.awaitTermination(DEADLINE_SECONDS, TimeUnit.SECONDS), "the threads end");
     }
 
     /** Publishes a delta with the same ten topics, each with 50 kB of settings. */
@@ -134,9 +137,7 @@ class SlowWatcherTest {
 
         WatchMetadataResponse take(int count) throws InterruptedException {
             call.request(count);
-            WatchMetadataResponse response = responses.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
-            assertThat(response).isNotNull();
-            return response;
+            return receivedInTime(responses.poll(DEADLINE_SECONDS, TimeUnit.SECONDS), "an answer");
         }
 
         @Override

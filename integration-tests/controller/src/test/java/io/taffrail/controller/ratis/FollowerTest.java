@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -221,8 +222,8 @@ class FollowerTest {
     }
 
     private static <T> T reply(BlockingQueue<CompletableFuture<T>> replies) throws Exception {
-        CompletableFuture<T> reply = replies.poll(DEADLINE_SECONDS, TimeUnit.SECONDS);
-        assertThat(reply).as("an answer").isNotNull();
+        CompletableFuture<T> reply =
+                receivedInTime(replies.poll(DEADLINE_SECONDS, TimeUnit.SECONDS), "an answer");
         return reply.get();
     }
 

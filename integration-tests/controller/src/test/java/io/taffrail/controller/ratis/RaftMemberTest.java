@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -81,7 +82,8 @@ class RaftMemberTest {
     private RaftMember start(ControllerSettings settings) throws Exception {
         events = new RecordedEvents();
         RaftMember member = startMember(settings, events);
-        assertThat(events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS)).isTrue();
+        requireInTime(
+                events.ready.await(DEADLINE_SECONDS, TimeUnit.SECONDS), "the leader is ready");
         return member;
     }
 
@@ -441,7 +443,7 @@ class RaftMemberTest {
     private static void await(Condition condition, String what) throws Exception {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(DEADLINE_SECONDS);
         while (!condition.holds()) {
-            assertThat(System.nanoTime() - deadline).as(what).isNegative();
+            requireInTime(System.nanoTime() - deadline < 0, what);
             Thread.sleep(20);
         }
     }

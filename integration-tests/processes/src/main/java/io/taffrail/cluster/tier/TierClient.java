@@ -16,6 +16,7 @@ import io.taffrail.api.v1.RestoreTopicResponse;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.model.HostPort;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.time.Duration;
@@ -84,7 +85,7 @@ public final class TierClient implements AutoCloseable {
             }
             TimeUnit.MILLISECONDS.sleep(25);
         } while (System.nanoTime() - deadline < 0);
-        throw new AssertionError(
+        throw new EnvironmentFailure(
                 "not within %s in %s: %s. Last answer: %s".formatted(PATIENCE, topic, what, last));
     }
 

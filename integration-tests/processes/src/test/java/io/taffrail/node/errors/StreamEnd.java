@@ -2,6 +2,7 @@
 package io.taffrail.node.errors;
 
 import io.grpc.stub.StreamObserver;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -39,7 +40,7 @@ final class StreamEnd<R> implements StreamObserver<R> {
             while (true) {
                 R answer = answers.poll(DEADLINE_S, TimeUnit.SECONDS);
                 if (answer == null) {
-                    throw new AssertionError(
+                    throw new EnvironmentFailure(
                             "no such answer in time; failure: " + failure.getNow(null));
                 }
                 if (wanted.test(answer)) {
@@ -64,7 +65,9 @@ final class StreamEnd<R> implements StreamObserver<R> {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException(e);
-        } catch (ExecutionException | TimeoutException e) {
+        } catch (TimeoutException e) {
+            throw new EnvironmentFailure("the stream did not fail in time", e);
+        } catch (ExecutionException e) {
             throw new AssertionError("the stream did not fail", e);
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.groups;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
@@ -100,7 +101,7 @@ class GroupConsumerIT {
     private static void await(String what, BooleanSupplier condition) {
         long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
         while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as(what).isLessThan(deadlineNanos);
+            requireInTime(System.nanoTime() < deadlineNanos, what);
             try {
                 Thread.sleep(5);
             } catch (InterruptedException e) {
@@ -165,7 +166,7 @@ class GroupConsumerIT {
                                         .setGroupId("killed-group")
                                         .addTopics("killed"))
                         .build());
-        assertThat(assigned.await(30, TimeUnit.SECONDS)).isTrue();
+        requireInTime(assigned.await(30, TimeUnit.SECONDS), "a partition is assigned");
 
         channel.shutdownNow(); // closes the connection, as the end of a process does
 

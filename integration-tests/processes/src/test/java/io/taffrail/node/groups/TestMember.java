@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.groups;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
@@ -60,6 +61,7 @@ public final class TestMember implements AutoCloseable {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!condition.test(owned)) {
             Object next = received.poll(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            requireInTime(next != null, "other partitions than " + owned);
             assertThat(next).as("owned: %s", owned).isInstanceOf(JoinResponse.class);
             apply((JoinResponse) next);
         }
@@ -69,7 +71,7 @@ public final class TestMember implements AutoCloseable {
     public static void awaitOnePartitionEach(List<TestMember> members) throws InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
         while (!members.stream().allMatch(member -> member.owned.size() == 1)) {
-            assertThat(System.nanoTime()).as("time limit").isLessThan(deadline);
+            requireInTime(System.nanoTime() < deadline, "each member owns one partition");
             for (TestMember member : members) {
                 Object next = member.received.poll(10, TimeUnit.MILLISECONDS);
                 if (next != null) {
@@ -116,7 +118,7 @@ public final class TestMember implements AutoCloseable {
     /** Waits for the first answer. Returns the failure, or empty if the member has joined. */
     public Optional<Throwable> awaitRefusal() throws InterruptedException {
         Object first = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-        assertThat(first).as("first answer").isNotNull();
+        requireInTime(first != null, "the first answer");
         if (first instanceof Throwable thrown) {
             return Optional.of(thrown);
         }
@@ -128,7 +130,7 @@ public final class TestMember implements AutoCloseable {
     public Throwable awaitFailure() throws InterruptedException {
         while (true) {
             Object next = received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            assertThat(next).as("end of the stream").isNotNull();
+            requireInTime(next != null, "the end of the stream");
             if (next instanceof Throwable thrown) {
                 return thrown;
             }

@@ -392,7 +392,7 @@ class TransactionsIT {
             afterRecord.getPositionBuilder().setOffset(1);
             call.send(ConsumeRequest.newBuilder().addCommits(afterRecord));
 
-            assertThat(Deadline.isMet(Duration.ofSeconds(20), this::hasNoLag)).isTrue();
+            Deadline.await("no lag", Duration.ofSeconds(20), this::hasNoLag);
         }
     }
 

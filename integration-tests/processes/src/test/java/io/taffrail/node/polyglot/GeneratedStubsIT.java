@@ -107,7 +107,7 @@ class GeneratedStubsIT {
         if (outcome.exitCode() != 0 && INSTALLATION.matcher(outcome.output()).find()) {
             throw Prerequisites.missing(outcome.output());
         }
-        assertThat(outcome.exitCode()).as(outcome.output()).isZero();
+        outcome.requireDone();
     }
 
     @Test

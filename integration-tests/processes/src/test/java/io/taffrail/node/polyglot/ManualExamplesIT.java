@@ -8,6 +8,7 @@ import io.taffrail.manual.Page;
 import io.taffrail.manual.Page.Block;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -109,6 +110,8 @@ class ManualExamplesIT {
         for (Block block : blocks) {
             try {
                 reader.follow(block);
+            } catch (EnvironmentFailure e) {
+                throw new EnvironmentFailure(page + ":" + block.line() + ": " + e.getMessage(), e);
             } catch (ReflectiveOperationException | AssertionError e) {
                 throw new AssertionError(page + ":" + block.line() + ": " + e.getMessage(), e);
             }

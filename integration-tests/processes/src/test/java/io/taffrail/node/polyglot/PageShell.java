@@ -2,9 +2,9 @@
 package io.taffrail.node.polyglot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.node.NodeProcess;
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -86,7 +86,9 @@ final class PageShell implements AutoCloseable {
         bash.outputWriter(UTF_8)
                 .append("{ :\n%s\n} < /dev/null 9>&-; echo >&9\n".formatted(lines))
                 .flush();
-        assertThat(bash.inputReader(UTF_8).readLine()).as(errors()).isNotNull();
+        if (bash.inputReader(UTF_8).readLine() == null) {
+            throw EnvironmentFailure.ofFailedProgram("the shell has ended", errors());
+        }
     }
 
     /** Returns what all programs have written to stdout since the last {@link #run} began. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.polyglot;
 
+import static io.taffrail.testsupport.EnvironmentFailure.requireInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.PartitionRef;
@@ -132,7 +133,7 @@ public final class PythonExamples implements AutoCloseable {
     /** Checks that a member printed every line. After a failure, some repeat. */
     private static void assertReadInGroup(Path output, int to) throws Exception {
         List<String> all = IntStream.range(0, to).mapToObj(NumberedLines::line).toList();
-        Deadline.await(
+        Deadline.require(
                 "the group has read all lines",
                 () -> Set.copyOf(Files.readAllLines(output)).containsAll(all));
     }
@@ -163,7 +164,7 @@ public final class PythonExamples implements AutoCloseable {
 
     private static void assertRead(Path read, int to) throws Exception {
         long bytes = to * NumberedLines.BYTES;
-        Deadline.await("all lines are read", () -> Files.size(read) >= bytes);
+        Deadline.require("all lines are read", () -> Files.size(read) >= bytes);
         assertThat(Files.readAllLines(read))
                 .isEqualTo(IntStream.range(0, to).mapToObj(NumberedLines::line).toList());
     }
@@ -209,7 +210,7 @@ public final class PythonExamples implements AutoCloseable {
         int end() throws InterruptedException {
             ending = true;
             Deadline.join(writing);
-            assertThat(program.waitFor(60, TimeUnit.SECONDS)).as("the producer ends").isTrue();
+            requireInTime(program.waitFor(60, TimeUnit.SECONDS), "the producer ends");
             assertThat(program.exitValue()).isZero();
             return next;
         }

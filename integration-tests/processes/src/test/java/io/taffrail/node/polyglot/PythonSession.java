@@ -2,8 +2,8 @@
 package io.taffrail.node.polyglot;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.testsupport.EnvironmentFailure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -54,7 +54,10 @@ final class PythonSession implements AutoCloseable {
 
     private String nextLine() throws IOException {
         String line = process.inputReader(UTF_8).readLine();
-        assertThat(line).as(Files.readString(folder.resolve("errors"))).isNotNull();
+        if (line == null) {
+            throw EnvironmentFailure.ofFailedProgram(
+                    "Python has ended", Files.readString(folder.resolve("errors")));
+        }
         return line;
     }
 

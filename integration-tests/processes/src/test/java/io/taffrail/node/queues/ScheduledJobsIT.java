@@ -134,7 +134,7 @@ class ScheduledJobsIT {
                 Deadline.await(
                         "the cluster is healthy", () -> await(admin.describeHealth()).healthy());
             }
-            Deadline.await(
+            Deadline.require(
                     "all jobs are finished",
                     time.plusMinutes(2),
                     () -> await(admin.listTasks(QUEUE, Set.of(), 1)).isEmpty());

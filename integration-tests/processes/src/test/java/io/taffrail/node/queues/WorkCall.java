@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node.queues;
 
+import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
+
 import io.grpc.Channel;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
@@ -9,7 +11,6 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
-import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -52,12 +53,12 @@ public final class WorkCall implements StreamObserver<WorkResponse>, AutoCloseab
     }
 
     public Task next() throws InterruptedException {
-        return Objects.requireNonNull(
-                tasks.poll(60, TimeUnit.SECONDS), () -> "no task; the stream: " + end);
+        Task task = tasks.poll(60, TimeUnit.SECONDS);
+        return receivedInTime(task, "a task; the stream: " + end);
     }
 
     String nextLost() throws InterruptedException {
-        return lost.poll(60, TimeUnit.SECONDS);
+        return receivedInTime(lost.poll(60, TimeUnit.SECONDS), "a lost task");
     }
 
     String resume() {
