@@ -18,17 +18,16 @@ changed_files() {
   git -c core.quotePath=false ls-files --others --exclude-standard
 }
 
-# Prints "REGEX SUITE..." for each path in the table of CONTRIBUTING.md.
+# Prints "REGEX SUITE..." for each path in .ci/paths.
 suite_rules() {
-  awk -F '|' '/^\|/ && $3 ~ /`/ {
-    gsub(/[`,]/, "", $4)
-    count = split($3, parts, "`")
-    for (i = 2; i < count; i += 2) {
-      path = parts[i]
+  awk -F ': ' '/^[a-z]/ {
+    count = split($2, paths, " ")
+    for (i = 1; i <= count; i++) {
+      path = paths[i]
       gsub(/\./, "[.]", path); gsub(/\*/, "[^/]*", path); gsub(/[{]/, "(", path); gsub(/[}]/, ")", path); gsub(/,/, "|", path)
-      print "(^|/)" path "(/|$)", $4
+      print "(^|/)" path "(/|$)", $1
     }
-  }' CONTRIBUTING.md
+  }' .ci/paths
 }
 
 # Prints the tags of the tests in the files and folders that the arguments name.
@@ -73,8 +72,6 @@ released_sources() {
     rm -rf "$home" "$home.$$"
     mkdir -p "$home.$$"
     git archive "$commit" | tar -xm -C "$home.$$" || { rm -rf "$home.$$" && return 1; }
-    # Version 1.0.0 runs Error Prone in every build. That takes long, and changes no class.
-    [[ ! -e $home.$$/pom.xml ]] || sed -i.released 's/-XepDisableWarningsInGeneratedCode/-XepDisableAllChecks/' "$home.$$/pom.xml"
     mv "$home.$$" "$home"
   fi
   echo "$home"

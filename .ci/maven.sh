@@ -4,9 +4,13 @@
 # Runs Maven with a time limit, and reads the reports of its tests.
 
 export CI=true # a missing tool fails its test instead of skipping it
-readonly OUT_OF_TIME=124
 job=     # process group of the running Maven, with its test JVMs and their nodes
 scratch= # temporary folder of its tests
+judge=   # class path of the program that reads the reports, from compile_judge
+first=   # the run whose failed classes are being repeated, if any
+
+# Results of the latest maven_until. Verdict.java explains the verdicts, to which this file adds OUT_OF_TIME.
+verdict='' good=0 bad=0 omitted=0 failed_classes=''
 
 die() {
   echo "$0: $*" >&2
@@ -36,35 +40,47 @@ await_process() {
   done
 }
 
-# Runs Maven, and returns its exit code or OUT_OF_TIME. Unless it passes, the files of its tests stay, and their reports
-# are copied beside the log. The log ends with the output of `times`.
+# Runs Maven, and sets the results above. Unless it passes, the files of its tests stay, and so does a copy of their
+# reports.
 #
 #   $1   value of SECONDS at which the time is up
-#   $2   file that receives a copy of the output
+#   $2   name of the run. RUN.log receives a copy of the output, and ends with that of `times`. JudgeRun.java describes
+#        the other files
 #   ...  arguments of Maven
 maven_until() {
-  local deadline=$1 log=$2 code=0
+  local deadline=$1 run=$2 code=0 is_late='' folder
   shift 2
-  reports '*' -prune -exec rm -r {} +
+  report_folders -exec rm -r {} +
   scratch=$(mktemp -d)
   chmod 755 "$scratch" # some tests run programs as another user
-  set -m               # gives the job its own process group
+  : >"$run.log"
+  set -m # gives the job its own process group
   (
-    trap 'LC_ALL=C times >>"$log"' EXIT
-    mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$log"
+    trap 'LC_ALL=C times >>"$run.log"' EXIT
+    mvn --batch-mode --no-transfer-progress "-Dtest.tmpdir=$scratch" "$@" 2>&1 | tee "$run.log"
   ) </dev/null &
   job=$!
   set +m
-  if await_process "$job" "$deadline"; then wait "$job" || code=$?; else code=$OUT_OF_TIME; fi
-  if ((code == 0)); then
-    end_job
-  else
-    end_job keep-files
-    mkdir -p "${log%.log}-reports" # the next run deletes the originals
-    reports '*.txt' -exec cp {} "${log%.log}-reports" \;
-  fi
+  if await_process "$job" "$deadline"; then wait "$job" || code=$?; else code=124 is_late=yes; fi
+  end_job keep-files
+  mkdir -p "$run-reports" # the next run deletes the originals
+  while IFS= read -r folder; do
+    cp -R "$folder" "$(mktemp -d "$run-reports/$(basename "${folder%/target/*}").XXX")" || code=2
+  done < <(report_folders -print)
+  judge_run "$code" "$run"
+  [[ -z $is_late ]] || verdict=OUT_OF_TIME
+  [[ $verdict != PASSED && $verdict != EMPTY ]] || rm -rf "$scratch" "$run-reports" || true
   rmdir "$scratch" 2>/dev/null || true
-  return $code
+}
+
+# Sets the results of the run $2, which has ended with the exit code $1.
+judge_run() {
+  local line
+  touch "$2-classes.txt" "$2-details.txt"
+  line=$("${JAVA_HOME:+$JAVA_HOME/bin/}java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xlog:disable -cp "$judge" \
+    io.taffrail.testsupport.reports.JudgeRun "$1" "$2" ${first:+"$first"}) || line="FAILED 0 0 0"
+  # shellcheck disable=SC2034 # the scripts read them
+  read -r verdict good bad omitted failed_classes <<<"$line"
 }
 
 # Prints "MODULE CLASS" for the test classes that match the pattern $1, or that include tests named *Tests which do.
@@ -78,24 +94,9 @@ files_matching() {
   grep -r -l -E "${@:2}" --exclude-dir=target --exclude-dir=node_modules --exclude-dir='.?*' -e "$1" . || true
 }
 
-# Applies the actions of find to the reports whose names match $1.
-reports() {
-  find . -maxdepth 5 -path '*/target/surefire-reports/*' -name "$@"
-}
-
-class_reports() {
-  reports '*.txt' ! -name '*-output.txt' -exec cat {} +
-}
-
-# Prints the numbers of passed, failed and skipped tests.
-test_counts() {
-  class_reports | awk '/^Tests run:/ { all += $3; failed += $5 + $7; skipped += $9 }
-    END { print all - failed - skipped, failed + 0, skipped + 0 }'
-}
-
-# Prints the time of each class, the slowest first.
-class_times() {
-  class_reports | awk '/^Tests run:/ { gsub(/,/, "", $12); sub(/.*\./, "", $NF); printf "%7d s  %s\n", $12, $NF }' | sort -rn
+# Applies the actions of find to each module's folder of reports.
+report_folders() {
+  find . -maxdepth 4 -path '*/target/surefire-reports' -prune "$@"
 }
 
 # Prints the CPU seconds of the Maven with the log $1, and of all processes that it waited for.
@@ -108,17 +109,9 @@ idle_seconds() {
   awk -v ticks="$(getconf CLK_TCK)" '$1 == "cpu" { print int(($5 + $6) / ticks) }' /proc/stat 2>/dev/null || echo 0
 }
 
-reasons_to_skip() {
-  reports 'TEST-*.xml' -exec sed -n 's/.*<skipped.*TestAbortedException: \(Assumption failed: \)*/    skipped: /p' {} + | sort -u
-}
-
-failures() {
-  class_reports | awk '/<<< (FAILURE|ERROR)!/ { left = 12 } left-- > 0 && lines++ < 80 { print substr($0, 1, 300) }'
-}
-
 # Prints what the compiler, the linters and other plugins found, from the log $1.
 build_errors() {
-  awk '/^\[(WARNING|ERROR)\] .*\.java/ || /^\[ERROR\] Failed to execute goal/ { if (!seen[$0]++ && lines++ < 20) print substr($0, 1, 300) }' "$1"
+  awk '/^\[(WARNING|ERROR)\] .*\.java/ || /^\[ERROR\] (Failed to execute goal|.*Could not transfer)/ { if (!seen[$0]++ && lines++ < 20) print substr($0, 1, 300) }' "$1"
 }
 
 clock() {

@@ -3,6 +3,22 @@
 #
 # Installs the programs that the tests cannot install themselves, or names them.
 
+# Runs a command that downloads something, and repeats it once if it fails.
+download() {
+  "$@" && return
+  echo "REPEATED after a failure: $*" >&2
+  "$@"
+}
+
+# Compiles the program that reads the reports of tests into the folder $1. Maven cannot, because it may have failed.
+compile_judge() {
+  judge=$1
+  mkdir -p "$judge"
+  "${JAVA_HOME:+$JAVA_HOME/bin/}javac" -J-XX:TieredStopAtLevel=1 -J-XX:+UseSerialGC -proc:none -d "$judge" \
+    integration-tests/support/src/main/java/io/taffrail/testsupport/reports/*.java ||
+    die "cannot compile the program that reads the reports of tests: it needs a JDK 17 or newer"
+}
+
 may_use_apt() {
   ((EUID == 0)) && command -v apt-get >/dev/null
 }
@@ -16,8 +32,8 @@ require() {
 install_package() {
   if ! command -v "$1" >/dev/null && may_use_apt; then
     echo "installing $2"
-    apt-get -qq update
-    DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=300 install --no-install-recommends "$2" >/dev/null
+    download apt-get -qq update
+    DEBIAN_FRONTEND=noninteractive download apt-get -qq -o DPkg::Lock::Timeout=300 install --no-install-recommends "$2" >/dev/null
   fi
   require "$1" "it, on Debian with: sudo apt-get install $2"
 }
@@ -27,10 +43,10 @@ unpack_package() {
   local folder=$PWD/target/$2
   PATH=$PATH:$folder/usr/bin:$folder/usr/sbin
   if ! command -v "$1" >/dev/null && command -v apt-get >/dev/null; then
-    ! may_use_apt || apt-get -qq update
+    ! may_use_apt || download apt-get -qq update
     rm -rf "$folder"
     mkdir -p "$folder"
-    (cd "$folder" && apt-get -qq download "$2" && dpkg-deb --extract "$2"_*.deb .)
+    (cd "$folder" && download apt-get -qq download "$2" && dpkg-deb --extract "$2"_*.deb .)
   fi
   require "$1" "$2"
 }
@@ -43,7 +59,7 @@ install_conda_package() {
     require micromamba "it, or put $1 on the PATH (conda-forge has it as $2)"
     echo "installing $2"
     rm -rf "$folder"
-    micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$2"
+    download micromamba create --yes --quiet --prefix "$folder" --override-channels --channel conda-forge "$2"
   fi
   require "$1" "$2"
 }

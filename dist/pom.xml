@@ -111,6 +111,8 @@
               <properties>
                 <argLine>-XX:TieredStopAtLevel=1</argLine>
               </properties>
+              <!-- .ci/run sets maven.test.failure.ignore, and reads only the reports of this build. -->
+              <ignoreFailures>false</ignoreFailures>
               <streamLogsOnFailures>true</streamLogsOnFailures>
             </configuration>
             <executions>

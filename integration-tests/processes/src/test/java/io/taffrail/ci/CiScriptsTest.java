@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.node.Command;
 import io.taffrail.node.Command.Outcome;
+import io.taffrail.testsupport.EnvironmentFailure;
+import io.taffrail.testsupport.reports.JudgeRun;
 import java.io.IOException;
+import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,7 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests the scripts in {@code .ci} with a fake Maven. */
 @Tag("tools")
 class CiScriptsTest {
-    private static final String EXPIRED = "java.lang.AssertionError: not within PT1M30S: a leader";
+    private static final String EXPIRED =
+            new EnvironmentFailure("not within PT1M30S: a leader").toString();
     private static final String FINDING = "java.lang.AssertionError: record 7 is lost";
 
     /** Start of the fake, with functions that write a report as Surefire does. */
@@ -31,28 +35,36 @@ class CiScriptsTest {
             echo "$*" >>"$CALLS"
             [[ $* != *-Dsuite=lint* || -n ${FAKES_LINT:-} ]] || exit 0
             reports=module/target/surefire-reports
-            mkdir -p $reports
+            report() {
+              mkdir -p $reports
+              echo "<testsuite name='a.$1' time='3.5' errors='0' failures='$2'>
+                <testcase name='starts' classname='a.$1'/>
+                <testcase name='works' classname='a.$1'>$3</testcase>
+              </testsuite>" >$reports/TEST-a.$1.xml
+            }
             passes() {
-              echo "Tests run: 2, Failures: 0, Errors: 0, Skipped: 0, Time elapsed: 3.5 s -- in a.$1" >$reports/a.$1.txt
+              report $1 0
             }
             fails() {
-              echo "Tests run: 1, Failures: 1, Errors: 0, Skipped: 0, Time elapsed: 9 s <<< FAILURE! -- in a.$1
-            a.$1.works -- Time elapsed: 9 s <<< FAILURE!
-            $2" >$reports/a.$1.txt
-              return 1
+              report $1 1 "<failure><![CDATA[$2]]></failure>"
+              [[ $words == *-Dmaven.test.failure.ignore* ]]
             }
+            words=$*
             """;
 
     @TempDir private Path checkout;
     @TempDir private Path programs;
 
     @BeforeEach
-    void copyScripts() throws IOException {
+    void copyScripts() throws IOException, URISyntaxException {
         Command.of("cp", "-R", "../../.ci", checkout).run().requireDone();
-        write(".ci/tools.sh", "install_tools() { :; }");
+        Path judge =
+                Path.of(JudgeRun.class.getProtectionDomain().getCodeSource().getLocation().toURI());
+        write(
+                ".ci/tools.sh",
+                "install_tools() { :; }; compile_judge() { judge='%s'; }".formatted(judge));
         write(".gitignore", "target/");
         write("released-commit", "0000000");
-        Files.copy(Path.of("../../CONTRIBUTING.md"), checkout.resolve("CONTRIBUTING.md"));
         Command.of("git", "init", "-q").in(checkout).run().requireDone();
         commit();
     }
@@ -175,7 +187,7 @@ class CiScriptsTest {
     }
 
     @Test
-    void aFailureOfVerifyEndsTheRun() throws IOException {
+    void aFindingInVerifyEndsTheRun() throws IOException {
         assertThat(run(".ci/run", "fails OneTest wrong").exitCode()).isEqualTo(1);
         assertThat(suitesThatRan()).containsExactly("verify");
     }
@@ -204,6 +216,7 @@ class CiScriptsTest {
     @ParameterizedTest
     @CsvSource({
         "docs/internals/format.md, ''",
+        ".ci/new.sh, tools",
         "docs/start/tutorial.md, clients",
         "docs/install/proxies.md, clients tools",
         "docs/reference/security.md, processes clients tools",
@@ -293,7 +306,65 @@ class CiScriptsTest {
                 "if [[ $* == *-Dtest=a.OneIT ]]; then passes OneIT; else fails OneIT '%s'; fi"
                         .formatted(EXPIRED);
         assertThat(run(".ci/run faults", maven).requireDone())
-                .contains("faults: FAILED", EXPIRED, "REPEATED for a.OneIT");
+                .contains("faults: FAILED", EXPIRED, "REPEATED for a.OneIT")
+                .endsWith(
+                        "Repeated in faults: a.OneIT. See %s\n2 passed, 0 failed, 0 skipped\n"
+                                .formatted(checkout.toRealPath().resolve("target/ci/faults.log")));
+        assertThat(calls().get(1)).contains("-Dsuite=faults", "-Dbuilt");
+    }
+
+    @Test
+    void theRunRepeatsAFailureInVerifyAndCountsTheLaterModulesAndRunsTheSuites()
+            throws IOException {
+        String maven =
+                """
+                case $* in
+                  *-Dsuite=* | *-Dtest=a.OneTest) passes OneTest ;;
+                  *) fails OneTest '%s' && reports=later/target/surefire-reports passes TwoTest ;;
+                esac
+                """
+                        .formatted(EXPIRED);
+
+        assertThat(run(".ci/run verify faults", maven).requireDone())
+                .contains(
+                        "verify, REPEATED for a.OneTest (find the cause): passed, 4 tests",
+                        "faults: passed")
+                .endsWith("6 passed, 0 failed, 0 skipped\n");
+        assertThat(calls().get(1))
+                .contains(
+                        "-Dtest.excluded.groups=%s,soak,fuzz"
+                                .formatted(String.join(",", allSuites())));
+    }
+
+    @Test
+    void theRunRepeatsAllAfterMavenFailsToDownload() throws IOException {
+        String maven =
+                """
+                [[ $* == *--update-snapshots* ]] || {
+                  echo '[ERROR] Failed to execute goal on project cli: Could not transfer artifact a:b'
+                  exit 1
+                }
+                passes OneIT
+                """;
+        assertThat(run(".ci/run faults", maven).requireDone())
+                .contains("Could not transfer", "Repeated in faults: a failed download");
+    }
+
+    @Test
+    void aRepetitionThatLeavesOutTheFailedClassFails() throws IOException {
+        String maven =
+                "passes TwoIT; [[ $* == *-Dtest=a.OneIT ]] || fails OneIT '%s'".formatted(EXPIRED);
+        Outcome outcome = run(".ci/run faults", maven);
+        assertThat(outcome.exitCode()).isEqualTo(1);
+        assertThat(outcome.output()).contains("has not run all tests of a.OneIT");
+    }
+
+    @Test
+    void anUnreadableReportFailsTheRun() throws IOException {
+        Outcome outcome =
+                run(".ci/run faults", "passes OneIT; echo '<testsuite' >$reports/TEST-a.TwoIT.xml");
+        assertThat(outcome.exitCode()).isEqualTo(1);
+        assertThat(outcome.output()).contains("Failed: cannot read");
     }
 
     @Test
@@ -315,9 +386,8 @@ class CiScriptsTest {
     }
 
     @Test
-    void theRunRepeatsNothingIfAModuleDidNotRun() throws IOException {
-        String maven =
-                "echo '[INFO] Taffrail: cli ..... SKIPPED'; fails OneIT '%s'".formatted(EXPIRED);
+    void theRunRepeatsNothingAfterAnErrorOfTheBuild() throws IOException {
+        String maven = "fails OneIT '%s'; exit 1".formatted(EXPIRED);
         assertThat(run(".ci/run faults", maven).exitCode()).isEqualTo(1);
         assertThat(calls()).hasSize(1);
     }
