@@ -92,7 +92,6 @@ public final class Command {
     }
 
     private int exitCode(Process process, Path output) throws IOException {
-
         try {
             if (process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
                 return process.exitValue();
@@ -102,7 +101,6 @@ public final class Command {
         }
         process.destroyForcibly();
         String soFar = new String(Files.readAllBytes(output), StandardCharsets.UTF_8);
-
         throw EnvironmentFailure.ofSlowProgram(words + " did not end in time", soFar);
     }
 
