@@ -130,7 +130,7 @@ public final class ReleasedBuild {
     private static void require(Optional<String> failure) {
         failure.ifPresent(
                 why -> {
-                    throw new AssertionError(why);
+                    throw EnvironmentFailure.ofFailedProgram("a command has failed", why);
                 });
     }
 
