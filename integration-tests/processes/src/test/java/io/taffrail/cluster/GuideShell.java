@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
+import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -96,7 +97,9 @@ final class GuideShell implements AutoCloseable {
         StringBuilder output = new StringBuilder();
         for (String line = ""; !line.endsWith(DONE); output.append(line).append('\n')) {
             line = bash.inputReader().readLine();
-            assertThat(line).as("%s%nfailed:%n%s", commands, output).isNotNull();
+            if (line == null) {
+                throw EnvironmentFailure.ofFailedProgram(commands + "\nfailed", output.toString());
+            }
         }
         return output.toString();
     }
