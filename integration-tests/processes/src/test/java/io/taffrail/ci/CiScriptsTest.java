@@ -416,7 +416,7 @@ class CiScriptsTest {
                         .formatted(FINDING);
 
         // Bash continues to count from an inherited SECONDS.
-        Outcome outcome = run("env SECONDS=50 .ci/soak 1", maven);
+        Outcome outcome = run("env SECONDS=45 .ci/soak 1", maven);
 
         assertThat(outcome.exitCode()).as(outcome.output()).isEqualTo(1);
         String failed =

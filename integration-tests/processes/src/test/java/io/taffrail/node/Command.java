@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.node;
 
-
 import io.taffrail.testsupport.EnvironmentFailure;
 import io.taffrail.testsupport.Prerequisites;
 import java.io.IOException;

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  */
 record Trace(String message, String text) {
     private static final Pattern HEADER =
-            Pattern.compile("(?m)^(\\t*)(Caused by|Suppressed): (?:\\[CIRCULAR REFERENCE: )?(.*)");
+            Pattern.compile("(?m)^(\\t*)(Caused by|Suppressed): (\\[CIRCULAR REFERENCE: )?(.*)");
 
     /** Our own type, and the timeouts of JUnit's {@code @Timeout}, of futures and of libraries. */
     private static final Pattern ENVIRONMENT =
@@ -71,12 +71,18 @@ record Trace(String message, String text) {
         Matcher header = HEADER.matcher(text.substring(start < 0 ? 0 : start + message.length()));
         while (header.find()) {
             int depth = header.group(1).length();
-            if (header.group(2).equals("Suppressed") || !openByDepth.containsKey(depth)) {
+            boolean isSuppressed = header.group(2).equals("Suppressed");
+            boolean isPrintedBefore = header.group(3) != null;
+            if (isSuppressed && isPrintedBefore) {
+                continue;
+            }
+            if (isSuppressed || !openByDepth.containsKey(depth)) {
                 List<String> chain = new ArrayList<>();
                 chains.add(chain);
                 openByDepth.put(depth, chain);
             }
-            openByDepth.get(depth).add(header.group(3));
+            String line = header.group(4);
+            openByDepth.get(depth).add(isPrintedBefore ? line.replaceFirst("]$", "") : line);
         }
         return chains;
     }
