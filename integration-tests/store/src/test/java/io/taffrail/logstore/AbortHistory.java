@@ -34,7 +34,7 @@ final class AbortHistory {
     private record Written(TransactionId id, int sequence, boolean isMarker) {}
 
     final SimulatedDisk disk;
-    private boolean onDisk = true;
+    private boolean onDisk;
     PartitionLog log;
 
     private final SimulatedClock clock = new SimulatedClock();
@@ -45,6 +45,11 @@ final class AbortHistory {
     private int number;
 
     AbortHistory(long seed, int segmentBytes) throws IOException {
+        this(seed, segmentBytes, true);
+    }
+
+    AbortHistory(long seed, int segmentBytes, boolean byNode) throws IOException {
+        onDisk = byNode;
         disk = new SimulatedDisk(seed);
         random = new Random(seed);
         config = LogConfig.DEFAULT.withSegmentBytes(segmentBytes).withCompaction(Duration.ZERO);

@@ -247,8 +247,7 @@ class AbortIndexTest {
 
     @Test
     void aLogKeepsFormat3UntilItsNodeOpensIt() throws IOException {
-        AbortHistory history = history(SMALL, 0);
-        history.reopen(false);
+        AbortHistory history = new AbortHistory(1, SMALL, /* byNode= */ false);
         history.alternate(7);
         check(history, true);
         assertThat(history.files(AbortFile.SUFFIX)).isEmpty();

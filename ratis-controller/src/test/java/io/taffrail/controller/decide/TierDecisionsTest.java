@@ -410,7 +410,8 @@ class TierDecisionsTest {
         old.apply(new Command.Migrate());
         served.apply(new Command.Migrate());
 
-        assertThat(old.state().image().tiers().deleting()).containsExactly(RESTORED);
+        assertThat(old.state().image().tiers().deleting())
+                .containsExactlyInAnyOrder(tier.tierId(), RESTORED);
         assertThat(served.state().image().tiers().deleting()).isEmpty();
     }
 

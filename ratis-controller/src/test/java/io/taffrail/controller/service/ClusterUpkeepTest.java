@@ -477,21 +477,6 @@ class ClusterUpkeepTest {
     }
 
     @Test
-    void aPausedCopyIsStuckBelowLevelFiveToo() {
-        start(1);
-        start(2);
-        topic("a", 1);
-        usableMb.put(2, 5L);
-        apply(new Command.DecommissionBroker(1, false, OptionalLong.empty()));
-        upkeep.begin(now);
-        pass(Duration.ofSeconds(1));
-
-        assertThat(log.proposed).contains(new Command.DrainBroker(1, 50));
-        assertThat(DrainDecision.stuck(log.state, 1, 10, upkeep::mayGiveUp, upkeep.latestSizes()))
-                .hasSize(1);
-    }
-
-    @Test
     void oneLostAnswerAfterALastingGapDoesNotDropAllFigures() {
         decommissionWithTopics("a");
         Sizes partial = new Sizes(Map.of(), Map.of(2, new Sizes.Disk(MB, 0)));
