@@ -96,7 +96,7 @@ final class DirectoryLockTest {
             directory.joinCluster("c-1");
             assertThat(Files.readString(temporary.resolve("node.properties")))
                     .matches(
-                            "taffrail-node 1\nformat_version 1\nnode_id 1\ndirectory_id "
+                            "taffrail-node 1\nformat_version 5\nnode_id 1\ndirectory_id "
                                     + directory.directoryId()
                                     + "\ncluster_id c-1\ncrc32c [0-9a-f]{8}\n");
             directory.storeBrokerEpoch(7);

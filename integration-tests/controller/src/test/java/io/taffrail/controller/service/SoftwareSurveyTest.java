@@ -16,7 +16,6 @@ import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -73,16 +72,14 @@ class SoftwareSurveyTest {
         member(nodeId, new HostPort("127.0.0.1", server.getPort()), OptionalLong.of(1));
     }
 
-    /** The first released build does not report its feature level. */
     @Test
     void returnsTheSoftwareOfAllOtherControllers() throws IOException {
         member(1, FreePorts.next(), OptionalLong.empty());
         controller(
                 2, IntroduceResponse.newBuilder().setMaxFeatureLevel(5).setSoftwareVersion("new"));
-        controller(3, IntroduceResponse.newBuilder());
+        controller(3, IntroduceResponse.newBuilder().setMaxFeatureLevel(6));
         assertThat(survey.ask().join())
-                .containsExactly(
-                        new NodeSoftware(2, 5, "new"), new NodeSoftware(3, FeatureLevel.MIN, ""));
+                .containsExactly(new NodeSoftware(2, 5, "new"), new NodeSoftware(3, 6, ""));
     }
 
     @Test

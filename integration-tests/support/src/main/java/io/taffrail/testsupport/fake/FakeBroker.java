@@ -72,6 +72,7 @@ public final class FakeBroker extends LogServiceGrpc.LogServiceImplBase implemen
                     .maxInboundMessageSize(64 << 20)
                     .permitKeepAliveTime(1, TimeUnit.SECONDS)
                     .addService(this)
+                    .addService(new NoQueues()) // a test's own QueueService replaces it
                     .addService(cluster.admin())
                     .addService(
                             ServerInterceptors.intercept(
