@@ -52,7 +52,7 @@ class ClusterSizeIT {
             getReachableAddress();
             NewTopic topic = NewTopic.named("steady").withPartitionCount(6);
             try (Workload workload =
-                    Workload.beginImpatient(started, topic, PATIENCE).withGroup()) {
+                    Workload.beginWithTimeouts(started, topic, PATIENCE).withGroup()) {
                 workload.awaitProgress();
                 growToThree();
                 workload.awaitProgress();

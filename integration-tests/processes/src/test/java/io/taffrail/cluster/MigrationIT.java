@@ -10,6 +10,7 @@ import io.taffrail.node.ReleasedBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -27,6 +28,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MigrationIT {
     private static final int LAST = 2;
     private static final int NEWCOMER = 7;
+
+    /**
+     * Time for which clients try again. By default, a transaction gives up before nodes are back.
+     */
+    private static final Duration OUTAGE = Duration.ofMinutes(2);
 
     @TempDir private Path folder;
 
@@ -115,7 +121,8 @@ class MigrationIT {
     }
 
     private static Workload work(ClusterProcesses cluster, Release release) {
-        Workload workload = Workload.begin(cluster, FaultyCluster.topic("orders", 3, 0));
+        Workload workload =
+                Workload.beginWithTimeouts(cluster, FaultyCluster.topic("orders", 3, 0), OUTAGE);
         if (release.featureLevel() >= 3) {
             workload = workload.withTransactions(FaultyCluster.topic("invoices", 3, 0));
         }

@@ -103,7 +103,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Creates the topic and starts all clients, which fail if a retry takes longer than a time. */
-    static Workload beginImpatient(ClusterProcesses cluster, NewTopic topic, Duration patience) {
+    static Workload beginWithTimeouts(ClusterProcesses cluster, NewTopic topic, Duration patience) {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
