@@ -304,7 +304,7 @@ func (in *inbox) forgetIfStored(h *holding) {
 
 // postpone holds a partition back until its next record is due again.
 func (in *inbox) postpone(l *loan, until postponement) {
-	if !l.void && !(until.endsAtPause && l.holding.paused) {
+	if !l.void {
 		l.holding.retry, l.holding.retrying = until, 1
 	}
 }

@@ -32,6 +32,8 @@ const OPTIONS: grpc.ChannelOptions = {
 
 /** Connection to one broker, for one call or stream at a time. Its errors are TaffrailErrors. */
 export class Channel {
+  /** Headers of the last response. */
+  headers = new grpc.Metadata();
   readonly #client: grpc.Client;
   #call?: grpc.ClientUnaryCall;
   readonly #sockets: Socket[] = [];
@@ -175,6 +177,7 @@ export class Channel {
   #watch(call: grpc.ClientUnaryCall): void {
     this.#call = call;
     call.on("metadata", (headers: grpc.Metadata) => {
+      this.headers = headers;
       const [id] = headers.get(CLUSTER_ID);
       if (id && this.metadata.get(CLUSTER_ID).length === 0) this.metadata.set(CLUSTER_ID, id);
     });
