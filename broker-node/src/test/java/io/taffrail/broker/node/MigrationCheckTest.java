@@ -25,6 +25,7 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -156,7 +157,8 @@ class MigrationCheckTest {
     /** Starts a server. Without services, it answers as an older node does. */
     private HostPort serve(BindableService... services) throws IOException {
         NettyServerBuilder builder =
-                NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0));
+                NettyServerBuilder.forAddress(
+                        new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         Arrays.stream(services).forEach(builder::addService);
         Server server = builder.build().start();
         servers.add(server);
