@@ -88,11 +88,9 @@ test("partitions share a batch equally, as far as they have records", () => {
 });
 
 test("the back-off doubles up to its limit, and asking for later spends no attempt", () => {
-  const delays = [0, 1, 2, 5, 5_000].map(
-    (earlier) => decide(policyOf({}, "retry", []), new Error(), earlier).delayMs,
-  );
+  const delays = [0, 1, 2, 5, 5_000].map((earlier) => decide(policyOf({}, []), new Error(), earlier).delayMs);
   assert.deepEqual(delays, [1_000, 2_000, 4_000, 30_000, 30_000]);
-  const once = policyOf({ attempts: 1 }, "skip", []);
+  const once = policyOf({ attempts: 1, onFailure: "skip" }, []);
   assert.deepEqual(decide(once, new RetryLater(7), 0), { action: "retry", failures: 0, delayMs: 7 });
   assert.deepEqual(decide(once, undefined, 0), { action: "giveUp", failures: 1 });
 });
