@@ -4,56 +4,59 @@ package io.taffrail.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.client.Admin;
 import io.taffrail.client.Credentials;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.Producer;
+import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.admin.QueueSettings;
+import io.taffrail.client.admin.TaskName;
+import io.taffrail.client.admin.TaskState;
+import io.taffrail.client.admin.UserDescription;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.Parameter;
-import org.junit.jupiter.params.ParameterizedClass;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Replaces a released build by this one, node by node, in a cluster with active clients. Before the
- * upgrade is finalized, the way back is open.
+ * Replaces the latest release by this one, node by node, in a cluster with active clients. Before
+ * the upgrade is finalized, the way back is open.
  */
 @Timeout(1800) // the first run compiles the released build
 @Tag("upgrade")
-@Tag("also-soak")
-@ParameterizedClass
-@MethodSource("io.taffrail.node.Release#toRun")
 class RollingUpgradeIT {
     private static final int NODES = 3;
     private static final int LAST = NODES - 1;
     private static final int NEWCOMER = 7;
+    private static final String JOBS = "reminders";
 
-    @Parameter private Release release;
     @TempDir private Path folder;
     private List<String> released;
 
     @BeforeEach
     void compile() throws Exception {
-        released = ReleasedBuild.of(release).java();
+        released = ReleasedBuild.of(Release.latest()).java();
     }
 
     @Tag("soak")
     @Test
     void anUpgradeAndTheWayBackLoseRepeatAndReorderNothing() throws Exception {
-        ClusterOptions options = ClusterOptions.combined(NODES);
-        Credentials client = Credentials.NONE;
-        if (release.hasGroupsAndRules()) {
-            DevAuthority authority = DevAuthority.create(folder);
-            options = withTls(options, authority.issueNode("node"));
-            client = authority.issueClient("admin");
-        }
+        DevAuthority authority = DevAuthority.create(folder);
+        ClusterOptions options =
+                withTls(ClusterOptions.combined(NODES), authority.issueNode("node"));
+        Credentials client = authority.issueClient("admin");
         try (ClusterProcesses cluster = startReleased(options);
                 Observer observer = new Observer(cluster, client);
                 Workload workload = work(cluster, client)) {
@@ -70,32 +73,31 @@ class RollingUpgradeIT {
 
     @Test
     void anUpgradeIsFinalizedOnceAllNodesTakePart() throws Exception {
-        try (ClusterProcesses cluster = startReleased(ClusterOptions.combined(NODES));
+        Path store = Files.createDirectory(folder.resolve("store"));
+        try (ClusterProcesses cluster =
+                        startReleased(ClusterOptions.combined(NODES).with("tier.store=" + store));
                 Observer observer = new Observer(cluster);
                 Workload workload = work(cluster, Credentials.NONE)) {
+            Operator operator = new Operator(cluster);
+            addUserAndJobs(operator, observer.through(0));
             for (ClusterNode node : cluster.nodes()) {
                 if (node.id() == LAST) {
                     refusesToFinalizeBeside(node, cluster);
+                    operator.done("backup", "now"); // brokers of both builds take part
                 }
                 replace(node, cluster, observer, workload, NodeProcess.presentProgram());
             }
-            Operator operator = new Operator(cluster);
             assertThat(operator.done("cluster", "describe").out())
                     .contains(
-                            "feature level " + release.featureLevel(),
+                            "feature level " + Release.latest().featureLevel(),
                             "run 'taffrail cluster finalize'");
-            if (!release.hasQueuesAndTiers()) {
-                Operator.Command tiered =
-                        operator.run(
-                                "topic", "create", "old", "--config", "remote.storage.enable=true");
-                assertThat(tiered.exitCode()).isEqualTo(1);
-                assertThat(tiered.err()).contains("remote.storage.enable needs feature level 4");
-            }
             assertThat(operator.done("cluster", "finalize", "--dry-run").err())
                     .contains("all nodes support feature level " + FeatureLevel.MAX);
             assertThat(operator.done("cluster", "finalize").err())
                     .contains("the cluster is now at feature level " + FeatureLevel.MAX);
             assertThat(operator.done("cluster", "finalize").err()).contains("nothing to do");
+            requireUserAndJobs(observer.through(0).admin());
+            operator.done("backup", "verify", store);
 
             ClusterNode newcomer = cluster.prepareBroker(NEWCOMER);
             assertThat(logOfRefused(newcomer))
@@ -128,13 +130,36 @@ class RollingUpgradeIT {
     }
 
     private Workload work(ClusterProcesses cluster, Credentials client) {
-        Workload workload =
-                Workload.begin(cluster, FaultyCluster.topic("orders", NODES, 0), client)
-                        .withReaderInRack(0);
-        if (release.hasTransactions()) {
-            workload = workload.withTransactions(FaultyCluster.topic("invoices", NODES, 0));
+        return Workload.begin(cluster, FaultyCluster.topic("orders", NODES, 0), client)
+                .withReaderInRack(0)
+                .withTransactions(FaultyCluster.topic("invoices", NODES, 0))
+                .withGroup();
+    }
+
+    /** Creates a user, and schedules two jobs for tomorrow. The second is cancelled. */
+    private static void addUserAndJobs(Operator operator, TaffrailClient client) {
+        operator.done("user", "create", "shop");
+        Admin admin = client.admin();
+        admin.createTopic(FaultyCluster.topic(JOBS, 1, 0)).join();
+        admin.createQueue(JOBS, QueueSettings.of(JOBS), StartFrom.earliest()).join();
+        try (Producer producer = client.newProducer()) {
+            ProducerRecord job =
+                    ProducerRecord.of(JOBS, "job").withDeliverAfter(Duration.ofDays(1));
+            producer.send(job).join();
+            admin.cancelTask(JOBS, TaskName.of(producer.send(job).join())).join();
         }
-        return release.hasGroupsAndRules() ? workload.withGroup() : workload;
+    }
+
+    private static void requireUserAndJobs(Admin admin) {
+        assertThat(admin.listUsers().join()).map(UserDescription::name).containsExactly("shop");
+        assertThat(stateOfJob(admin, 0)).isIn(TaskState.UNREAD, TaskState.DELAYED);
+        assertThat(stateOfJob(admin, 1)).isEqualTo(TaskState.CANCELLED);
+    }
+
+    private static TaskState stateOfJob(Admin admin, long offset) {
+        return admin.describeTask(JOBS, new TaskName(PartitionRef.of(JOBS, 0), offset))
+                .join()
+                .state();
     }
 
     /** Stops a node, and starts it with another program. */
@@ -156,19 +181,14 @@ class RollingUpgradeIT {
     }
 
     /** Checks the refusal both while the old node is the active controller, and while it is not. */
-    private void refusesToFinalizeBeside(ClusterNode old, ClusterProcesses cluster) {
+    private static void refusesToFinalizeBeside(ClusterNode old, ClusterProcesses cluster) {
         Operator operator = new Operator(cluster.node(0).api().toString());
         operator.done("cluster", "transfer-controller", old.id());
         for (ClusterNode asked : List.of(cluster.node(0), old)) {
             Operator.Command unknownLevel =
                     new Operator(asked.api().toString()).run("cluster", "finalize");
             assertThat(unknownLevel.exitCode()).isEqualTo(1);
-            boolean lacksMethod = asked.id() == old.id() && release.featureLevel() == 1;
-            assertThat(unknownLevel.err())
-                    .contains(
-                            lacksMethod
-                                    ? "FinalizeFeatureLevel: it is older than this client"
-                                    : "runs an older version");
+            assertThat(unknownLevel.err()).contains("runs an older version");
         }
 
         operator.done("cluster", "transfer-controller", 0);

@@ -4,7 +4,6 @@ package io.taffrail.compatibility;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.node.NodeProcess;
-import io.taffrail.node.Release;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -24,15 +23,12 @@ final class ConsoleRoutes {
      * Creates the topics, the group and the queues that the lines name, and returns the lines with
      * the console's statuses.
      */
-    static SortedSet<String> answers(
-            String url, NodeProcess node, Release release, SortedSet<String> lines)
+    static SortedSet<String> answers(String url, NodeProcess node, SortedSet<String> lines)
             throws Exception {
-        Offer.storeAndRead(node, "released-console", release);
+        Offer.storeAndRead(node, "released-console");
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             TaffrailClient.await(client.admin().createTopic(NewTopic.named("released-unused")));
-            if (release.hasQueuesAndTiers()) {
-                Offer.createQueue(client, "released-unused-queue", "released-console");
-            }
+            Offer.createQueue(client, "released-unused-queue", "released-console");
         }
         HttpClient http = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
         SortedSet<String> answers = new TreeSet<>();

@@ -97,6 +97,7 @@ final class GroupsAndRules {
     static void check(Release release, Admin admin) {
         AccessPolicy policy = await(admin.describeAccess());
         assertThat(policy.rules())
+                .filteredOn(rule -> !RecordedUsers.RULES.contains(rule))
                 .containsExactlyInAnyOrderElementsOf(
                         ROUNDS.stream().flatMap(round -> rules(release, round).stream()).toList());
         assertThat(policy.quotas())
@@ -110,6 +111,7 @@ final class GroupsAndRules {
         }
         assertThat(await(admin.listGroups("")))
                 .filteredOn(group -> !OTHER_GROUPS.contains(group.groupId()))
+                .filteredOn(group -> !KafkaTransactions.GROUPS.contains(group.groupId()))
                 .hasSize(6);
     }
 

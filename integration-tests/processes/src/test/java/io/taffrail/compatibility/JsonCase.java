@@ -44,7 +44,8 @@ record JsonCase(String title, List<String> arguments, Set<String> unstable, List
 
     /** Returns whether the output depends on a real node, which other tests use too. */
     boolean usesNode() {
-        return answers.isEmpty() && !Set.of("log", "tier").contains(arguments.get(0));
+        return answers.isEmpty()
+                && !Set.of("log", "tier", "backup", "security").contains(arguments.get(0));
     }
 
     /** Returns the name of the command in a list of {@link Offer#options}. */

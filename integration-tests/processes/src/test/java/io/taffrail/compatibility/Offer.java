@@ -12,7 +12,6 @@ import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
-import io.taffrail.node.Release;
 import io.taffrail.workload.Deadline;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -147,15 +146,11 @@ final class Offer {
     }
 
     /** Stores and reads a record, so that the node has all of its metrics. */
-    static void use(NodeProcess node, String topic, Release release) throws Exception {
-        storeAndRead(node, topic, release);
-        if (release.hasGroupsAndRules()) {
-            awaitMetric(node, "taffrail_group_lag", topic);
-        }
-        if (release.hasQueuesAndTiers()) {
-            awaitMetric(node, "taffrail_queue_retention_used_ratio", topic);
-            awaitMetric(node, "taffrail_queue_dead_letters", topic);
-        }
+    static void use(NodeProcess node, String topic) throws Exception {
+        storeAndRead(node, topic);
+        awaitMetric(node, "taffrail_group_lag", topic);
+        awaitMetric(node, "taffrail_queue_retention_used_ratio", topic);
+        awaitMetric(node, "taffrail_queue_dead_letters", topic);
     }
 
     private static void awaitMetric(NodeProcess node, String name, String label) throws Exception {
@@ -169,10 +164,9 @@ final class Offer {
     }
 
     /**
-     * Creates a topic with a record. If the release has them, also creates a group of the same
-     * name, and the queue {@code TOPIC-queue}.
+     * Creates a topic with a record, a group of the same name, and the queue {@code TOPIC-queue}.
      */
-    static void storeAndRead(NodeProcess node, String topic, Release release) {
+    static void storeAndRead(NodeProcess node, String topic) {
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
                 Producer producer = client.newProducer();
                 Consumer consumer = client.newConsumer()) {
@@ -182,14 +176,10 @@ final class Offer {
             while (consumer.poll(Duration.ofSeconds(1)).isEmpty()) {
                 // a new topic may need a moment
             }
-            if (release.hasGroupsAndRules()) {
-                try (GroupConsumer member = client.newGroupConsumer(topic, List.of(topic))) {
-                    member.commit(member.poll(Duration.ofSeconds(60)).get(0));
-                }
+            try (GroupConsumer member = client.newGroupConsumer(topic, List.of(topic))) {
+                member.commit(member.poll(Duration.ofSeconds(60)).get(0));
             }
-            if (release.hasQueuesAndTiers()) {
-                createQueue(client, topic + "-queue", topic);
-            }
+            createQueue(client, topic + "-queue", topic);
         }
     }
 

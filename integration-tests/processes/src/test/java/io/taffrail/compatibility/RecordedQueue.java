@@ -2,21 +2,16 @@
 package io.taffrail.compatibility;
 
 import static io.taffrail.client.TaffrailClient.await;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.NewRecord;
-import io.taffrail.api.v1.QueueServiceGrpc;
-import io.taffrail.api.v1.QueueServiceGrpc.QueueServiceBlockingStub;
 import io.taffrail.api.v1.RefusedOutcome;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.TaskRejection;
 import io.taffrail.api.v1.TaskRetry;
-import io.taffrail.api.v1.WorkRequest;
-import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.client.Admin;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
@@ -30,14 +25,11 @@ import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /**
  * Ordered work queue in {@link ReleasedData}, with a task in each state that the log stores. The
@@ -68,69 +60,6 @@ final class RecordedQueue {
 
     private RecordedQueue() {}
 
-    /** Worker on bare stubs. It lives as long as its channel. */
-    private static final class Worker {
-        private final QueueServiceBlockingStub stub;
-        private final Iterator<WorkResponse> responses;
-        private String resume = "";
-
-        Worker(NodeChannel channel, int maxTasks) {
-            stub = stub(channel);
-            responses =
-                    stub.work(
-                            WorkRequest.newBuilder().setQueue(NAME).setMaxTasks(maxTasks).build());
-        }
-
-        /** Waits for that many tasks, and returns them by name. */
-        Map<String, Task> take(int count) {
-            Map<String, Task> tasks = new TreeMap<>();
-            while (tasks.size() < count) {
-                WorkResponse response = responses.next();
-                resume = response.getResume();
-                for (Task task : response.getTasksList()) {
-                    tasks.put(name(task.getRecord().getValue().toByteArray()), task);
-                }
-            }
-            return tasks;
-        }
-
-        /** Takes these tasks, each {@code NAME ATTEMPT}, and returns their ids. */
-        List<String> expect(String... attempts) {
-            Map<String, Task> tasks = take(attempts.length);
-            assertThat(tasks.entrySet())
-                    .map(each -> each.getKey() + " " + each.getValue().getAttempt())
-                    .containsExactlyInAnyOrder(attempts);
-            return tasks.values().stream().map(Task::getId).toList();
-        }
-
-        void settle(SettleRequest.Builder outcomes) {
-            assertThat(refusals(stub, outcomes)).isEmpty();
-        }
-
-        void finish(List<String> ids) {
-            settle(SettleRequest.newBuilder().addAllDone(ids));
-        }
-
-        /** Asks for no more tasks. */
-        void stop() {
-            settle(SettleRequest.newBuilder().setStop(resume));
-        }
-    }
-
-    private static QueueServiceBlockingStub stub(NodeChannel channel) {
-        return QueueServiceGrpc.newBlockingStub(channel.channel())
-                .withDeadlineAfter(2, TimeUnit.MINUTES);
-    }
-
-    private static List<RefusedOutcome> refusals(
-            QueueServiceBlockingStub stub, SettleRequest.Builder outcomes) {
-        return stub.settle(outcomes.setQueue(NAME).build()).getRefusedList();
-    }
-
-    private static String name(byte[] value) {
-        return new String(value, UTF_8).split(" ", 2)[0];
-    }
-
     /**
      * Writes the queue.
      *
@@ -141,7 +70,7 @@ final class RecordedQueue {
             Admin admin = client.admin();
             create(admin);
             append(holder, "held");
-            String held = new Worker(holder, 1).expect("held 1").get(0);
+            String held = new StubWorker(holder, NAME, 1).expect("held 1").get(0);
             for (String name : List.of("done", "dead", "delayed", "failed", "lapsed")) {
                 append(holder, name);
             }
@@ -196,7 +125,7 @@ final class RecordedQueue {
     /** Runs a worker that disappears without an answer for one task. Returns that task's id. */
     private static String settleAllButOne(NodeProcess node) {
         try (NodeChannel channel = NodeChannel.to(node)) {
-            Worker worker = new Worker(channel, 10);
+            StubWorker worker = new StubWorker(channel, NAME, 10);
             Map<String, Task> tasks = worker.take(6);
             worker.stop();
             SettleRequest.Builder outcomes =
@@ -241,7 +170,7 @@ final class RecordedQueue {
                 .returns(1L, QueueDescription::deadTotal)
                 .returns(0L, QueueDescription::expiredTotal);
         assertThat(ReleasedData.read(node, DEAD_TOPIC))
-                .map(letter -> name(letter.value()))
+                .map(letter -> StubWorker.name(letter.value()))
                 .containsExactly("dead");
     }
 
@@ -253,12 +182,12 @@ final class RecordedQueue {
                     SettleRequest.newBuilder()
                             .addDone(ids.get(0))
                             .addRetry(retry(ids.get(1), Duration.ZERO));
-            assertThat(refusals(stub(channel), answers))
+            assertThat(StubWorker.refusals(channel, NAME, answers))
                     .as("only the answer for the lapsed task is too late")
                     .map(RefusedOutcome::getId)
                     .containsExactly(ids.get(1));
 
-            Worker worker = new Worker(channel, 10);
+            StubWorker worker = new StubWorker(channel, NAME, 10);
             List<String> due = worker.expect("failed 2", "lapsed 2", "unread 1");
             assertThat(describe(admin).waiting()).as("tasks behind their key").isOne();
             worker.finish(due);
@@ -274,7 +203,7 @@ final class RecordedQueue {
         Deadline.await("the dying task is dead", () -> describe(admin).deadTotal() == 2);
         assertThat(await(admin.redriveQueue(NAME))).isEqualTo(2);
         try (NodeChannel channel = NodeChannel.to(node)) {
-            Worker worker = new Worker(channel, 10);
+            StubWorker worker = new StubWorker(channel, NAME, 10);
             worker.finish(worker.expect("dead 1", "dying 1"));
         }
         QueueDescription queue = describe(admin);

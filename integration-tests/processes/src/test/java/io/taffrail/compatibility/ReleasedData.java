@@ -41,8 +41,10 @@ import java.util.stream.Stream;
  * Data directory that a node of a released build wrote, with a list of its records. The node had
  * three topics, an idempotent producer and, since the second release, {@link GroupsAndRules}. Since
  * the third, it also had {@link RecordedTransactions} and a {@link KafkaGroup}, and since the
- * fourth {@link RecordedAborts}, a {@link RecordedTier} and a {@link RecordedQueue}. It was stopped
- * once, and killed at the end.
+ * fourth {@link RecordedAborts}, a {@link RecordedTier} and a {@link RecordedQueue}. The fifth
+ * added {@link RecordedUsers}, {@link RecordedJobs}, {@link KafkaTransactions}, a {@link
+ * RecordedTombstone} and {@link RecordedBackups}. The node was stopped in between, and killed at
+ * the end.
  */
 final class ReleasedData {
     /** Settings without which a node would change the logs during a test. */
@@ -59,7 +61,7 @@ final class ReleasedData {
 
     static final String PLAIN = "plain";
     private static final String COMPACTED = "compacted";
-    private static final String COMPRESSED = "compressed";
+    static final String COMPRESSED = "compressed";
     private static final long TIME_MS = 1_700_000_000_000L;
     private static final int EACH_TIME = 10;
 
@@ -113,6 +115,7 @@ final class ReleasedData {
 
     /** Makes the data directory again. */
     static void make(Release release, Path folder, ReleasedBuild released) throws Exception {
+        RecordedUsers.writeWithKafkasTools(folder, released);
         NodeProcess first = node(folder, released, "compaction.interval.ms=100");
         IdempotentProducer producer;
         try (first) {
@@ -131,6 +134,8 @@ final class ReleasedData {
             RecordedTransactions.write(first, "early");
             RecordedAborts.write(first);
             RecordedTier.write(first);
+            RecordedTombstone.write(first);
+            RecordedBackups.writeFirst(first, released);
             first.terminate();
         }
         NodeProcess second = node(folder, released, SETTINGS.get(1));
@@ -140,8 +145,12 @@ final class ReleasedData {
             Files.write(release.recorded(RECORDS), records(second));
             try (ReleasedServer gateway = ReleasedServer.start(released, "kafka-gateway", second)) {
                 assertThat(KafkaGroup.processOne(gateway.address())).isZero();
+                KafkaTransactions.write(second, gateway.address());
             }
             RecordedTransactions.write(second, "late");
+            RecordedUsers.writeWithCommand(second, released);
+            RecordedJobs.write(second);
+            RecordedBackups.takePoint(second, released);
             try (NodeChannel worker = NodeChannel.to(second)) {
                 RecordedQueue.write(release, second, worker);
                 writeAndCutPower(second);
@@ -154,8 +163,10 @@ final class ReleasedData {
             RecordedTransactions.check(second);
             RecordedAborts.check(second);
             RecordedTier.check(second);
+            RecordedTombstone.check(second);
             try (TaffrailClient client = TaffrailClient.connect(second.api().toString())) {
                 RecordedQueue.check(second, client.admin());
+                RecordedJobs.check(client.admin());
             }
         }
     }
@@ -288,6 +299,11 @@ final class ReleasedData {
                 record.headers().stream()
                         .map(header -> header.key() + "=" + UTF_8.decode(header.value()))
                         .toList());
+    }
+
+    /** Returns the committed values of a topic's first partition. */
+    static List<String> values(NodeProcess node, String topic) {
+        return read(node, topic).stream().map(record -> new String(record.value(), UTF_8)).toList();
     }
 
     static List<String> expectedRecords(Release release) throws IOException {

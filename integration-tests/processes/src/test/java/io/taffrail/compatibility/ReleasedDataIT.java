@@ -7,16 +7,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.api.v1.RecordPlace;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.admin.NewTopic;
 import io.taffrail.compatibility.ReleasedData.IdempotentProducer;
 import io.taffrail.kafka.GatewaySettings;
 import io.taffrail.kafka.GatewaySettings.ClusterFiles;
 import io.taffrail.kafka.KafkaGateway;
+import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
+import io.taffrail.node.load.NodeChannel;
 import io.taffrail.node.security.SecuredNode;
-import io.taffrail.testsupport.FreePorts;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -49,7 +50,7 @@ class ReleasedDataIT {
     }
 
     @Test
-    void theLatestReleaseKeepsGroupsRulesAndQuotas() throws Exception {
+    void theLatestReleaseKeepsGroupsUsersRulesAndQuotas() throws Exception {
         keepsGroupsRulesAndQuotasAndEnforcesTheRules(Release.latest());
     }
 
@@ -68,15 +69,11 @@ class ReleasedDataIT {
             RecordPlace added = producer.send(node, producer.next());
             assertThat(added.getDuplicate()).isFalse();
             assertThat(added.getOffset()).isEqualTo(producer.next());
-            try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
-                Admin admin = client.admin();
-                if (release.hasQueuesAndTiers()) {
-                    finalizeWithQueueTierAndAborts(node, admin, release);
-                } else if (release.hasTransactions()) {
-                    finalizeWithTransactionsAndKafkaGroup(node, admin, release);
-                } else {
-                    finalizeUpgrade(admin, release);
-                }
+            try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
+                    KafkaGateway gateway = gatewayOf(node)) {
+                check(release, node, client.admin(), gateway.address());
+                finalizeUpgrade(client.admin(), release);
+                continueWork(release, node, client.admin(), gateway.address());
             }
             assertThat(ReleasedData.records(node))
                     .containsSubsequence(ReleasedData.expectedRecords(release));
@@ -84,41 +81,86 @@ class ReleasedDataIT {
         }
     }
 
-    private void finalizeWithQueueTierAndAborts(NodeProcess node, Admin admin, Release release)
-            throws Exception {
-        RecordedQueue.check(node, admin);
-        RecordedQueue.finishDueTasks(release, node, admin);
-        RecordedTier.check(node);
-        RecordedAborts.check(node);
-        Path recorded = folder.resolve("recorded");
-        ReleasedData.unpack(release, recorded);
-        assertThat(RecordedAborts.files(node.data()))
-                .as("the reader has used the recorded ranges, and rebuilt none")
-                .isEqualTo(RecordedAborts.files(recorded));
-
-        finalizeWithTransactionsAndKafkaGroup(node, admin, release);
-
-        RecordedQueue.redrive(node, admin);
-        RecordedTier.continueUploading(node);
-        RecordedAborts.continueWriting(node);
+    private static KafkaGateway gatewayOf(NodeProcess node) throws IOException {
+        return KafkaGateway.start(
+                GatewaySettings.onLoopback(List.of(node.api()), ClusterFiles.NONE, 0));
     }
 
-    private static void finalizeWithTransactionsAndKafkaGroup(
-            NodeProcess node, Admin admin, Release release) throws Exception {
-        try (KafkaGateway gateway =
-                KafkaGateway.start(
-                        GatewaySettings.onLoopback(List.of(node.api()), ClusterFiles.NONE, 0))) {
-            String address = gateway.address().toString();
+    /** Checks the data as the start of the node has left it. */
+    private void check(Release release, NodeProcess node, Admin admin, HostPort gateway)
+            throws Exception {
+        if (release.hasQueuesAndTiers()) {
+            RecordedQueue.check(node, admin);
+            RecordedQueue.finishDueTasks(release, node, admin);
+            RecordedTier.check(node);
+            RecordedAborts.check(node);
+            Path recorded = folder.resolve("recorded");
+            ReleasedData.unpack(release, recorded);
+            assertThat(RecordedAborts.files(node.data()))
+                    .as("the reader has used the recorded ranges, and rebuilt none")
+                    .isEqualTo(RecordedAborts.files(recorded));
+        }
+        if (release.hasTransactions()) {
             RecordedTransactions.check(node);
-            KafkaGroup.requireCommitted(address, 1);
+            KafkaGroup.requireCommitted(gateway.toString(), 1);
+        }
+        if (release.hasUsersAndBackups()) {
+            RecordedJobs.check(admin);
+            KafkaTransactions.check(gateway);
+            RecordedTombstone.check(node);
+            RecordedBackups.check(node);
+        }
+    }
 
-            finalizeUpgrade(admin, release);
-
+    /** Ends what the released build has left open, and adds to its data. */
+    private static void continueWork(
+            Release release, NodeProcess node, Admin admin, HostPort gateway) throws Exception {
+        if (release.hasTransactions()) {
             RecordedTransactions.check(node);
             RecordedTransactions.commitOpen(node);
             RecordedTransactions.check(node, RecordedTransactions.OPEN);
-            assertThat(KafkaGroup.processOne(address)).isEqualTo(1);
-            KafkaGroup.requireCommitted(address, 2);
+            assertThat(KafkaGroup.processOne(gateway.toString())).isEqualTo(1);
+            KafkaGroup.requireCommitted(gateway.toString(), 2);
+        }
+        if (release.hasQueuesAndTiers()) {
+            RecordedQueue.redrive(node, admin);
+            RecordedTier.continueUploading(node);
+            RecordedAborts.continueWriting(node);
+        }
+        if (release.hasUsersAndBackups()) {
+            RecordedJobs.run(node, admin);
+            KafkaTransactions.endOpenOnes(gateway);
+            RecordedBackups.restoreDeletedTopicAndContinue(node);
+        }
+    }
+
+    /** A new node gets nothing but the store. */
+    @ParameterizedTest
+    @EnumSource(from = "FIFTH")
+    @Tag("upgrade")
+    void aNewClusterRestoresTheLastRecoveryPoint(Release release) throws Exception {
+        Path lost = folder.resolve("lost");
+        ReleasedData.unpack(release, lost);
+        List<String> store = List.of("tier.store=" + RecordedTier.store(lost));
+        try (NodeProcess node = ReleasedData.prepareNode(release, folder, store)) {
+            node.start();
+            RecordedBackups.takeOver(node);
+
+            assertThat(ReleasedData.records(node)).isEqualTo(ReleasedData.expectedRecords(release));
+            assertThat(ReleasedData.values(node, RecordedTransactions.TOPIC))
+                    .isEqualTo(RecordedTransactions.IN_SEGMENTS);
+            RecordedAborts.check(node);
+            RecordedAborts.requireCommitted(node, RecordedTier.TOPIC, RecordedAborts.ROUNDS);
+            RecordedTombstone.check(node);
+            try (TaffrailClient client = TaffrailClient.connect(node.api().toString());
+                    KafkaGateway gateway = gatewayOf(node);
+                    NodeChannel channel = NodeChannel.to(node)) {
+                GroupsAndRules.check(release, client.admin());
+                RecordedUsers.check(client.admin(), channel.channel());
+                RecordedJobs.check(client.admin());
+                RecordedJobs.run(node, client.admin());
+                KafkaTransactions.requireOpenOnesAborted(gateway.address());
+            }
         }
     }
 
@@ -131,20 +173,6 @@ class ReleasedDataIT {
 
         assertThat(ReleasedJsonIT.runHere(List.of("log", "cat", log.toString())).out().lines())
                 .containsExactlyElementsOf(RecordedTransactions.IN_SEGMENTS);
-    }
-
-    /** Runs without the backdated clock, because that node has no listener for Kafka. */
-    @Test
-    @Tag("upgrade")
-    void aNodeRefusesKafkaListenBelowItsLevel() throws Exception {
-        ReleasedData.unpack(Release.THIRD, folder.resolve("data"));
-        try (NodeProcess node =
-                NodeProcess.prepare(
-                        folder, "disk.reserve.bytes=0", "kafka.listen=" + FreePorts.next())) {
-            node.launch();
-            assertThat(node.awaitEnd()).isNotZero();
-            assertThat(node.log()).contains("kafka.listen needs feature level 4");
-        }
     }
 
     @ParameterizedTest
@@ -160,6 +188,10 @@ class ReleasedDataIT {
             assertThat(GroupsAndRules.processOne(reader, "read-late")).isEqualTo(1);
             assertThatThrownBy(() -> GroupsAndRules.processOne(reader, "reset-late"))
                     .hasMessageContaining("lacks the permission");
+            if (release.hasUsersAndBackups()) {
+                RecordedUsers.check(node.admin(), node.channel(node.administrator()));
+                RecordedUsers.signIn(node, folder);
+            }
             finalizeUpgrade(node.admin(), release);
             assertThat(GroupsAndRules.processOne(reader, "read-late")).isEqualTo(2);
             GroupsAndRules.continueReading(release, node.client(node.administrator()));
@@ -168,13 +200,8 @@ class ReleasedDataIT {
 
     private static void finalizeUpgrade(Admin admin, Release release) {
         assertThat(TaffrailClient.await(admin.describeCluster()).featureLevel())
-                .as("level of the released build")
-                .isEqualTo(release.featureLevel());
-        if (!release.hasQueuesAndTiers()) {
-            NewTopic tiered = NewTopic.named("early").withConfig("remote.storage.enable", "true");
-            assertThatThrownBy(() -> TaffrailClient.await(admin.createTopic(tiered)))
-                    .hasMessageContaining("remote.storage.enable needs feature level 4");
-        }
+                .as("level after the start")
+                .isEqualTo(Math.max(release.featureLevel(), FeatureLevel.SERVED));
         TaffrailClient.await(admin.finalizeFeatureLevel(false));
         assertThat(TaffrailClient.await(admin.describeCluster()).featureLevel())
                 .isEqualTo(FeatureLevel.MAX);

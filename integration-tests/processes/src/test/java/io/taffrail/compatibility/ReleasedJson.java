@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.compatibility;
 
+import static java.util.Map.entry;
+
 import io.taffrail.model.HostPort;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild.Outcome;
@@ -14,11 +16,11 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * Runner of {@link JsonCase}s, and the outputs that were recorded from the released builds. {@link
- * ReleasedJsonIT} compares this build with them, and {@link ReleasedBuildIT} the released builds.
+ * Runner of {@link JsonCase}s, and the outputs that were recorded from the latest release. {@link
+ * ReleasedJsonIT} compares this build with them, and {@link RecordingsIT} the released build.
  */
 final class ReleasedJson {
-    private static final String FILE = "json.txt";
+    private static final Path FILE = Release.latest().recorded("json.txt");
     private static final String ADDRESS = "{address}";
 
     private ReleasedJson() {}
@@ -61,29 +63,24 @@ final class ReleasedJson {
         bytes[100] ^= 1;
         Files.write(first, bytes);
         Files.delete(damaged.resolve("00000000000000000012.log"));
-        return Map.of(
-                "{store}",
-                store(folder.resolve("tiered")),
-                "{incomplete}",
-                withoutFirstObject(store(folder.resolve("incomplete"))),
-                "{plain}",
-                log(folder.resolve("sound"), "plain"),
-                "{compacted}",
-                log(folder.resolve("sound"), "compacted"),
-                "{damaged}",
-                damaged,
-                "{new}",
-                folder.resolve("new"),
-                "{stopped}",
-                folder.resolve("stopped"),
-                "{report}",
-                JsonCase.FILE.resolveSibling("report.json"),
-                "{wanted}",
-                JsonCase.FILE.resolveSibling("wanted.yaml"));
+        return Map.ofEntries(
+                entry("{store}", store(Release.FOURTH, folder.resolve("tiered"))),
+                entry(
+                        "{incomplete}",
+                        withoutFirstObject(store(Release.FOURTH, folder.resolve("incomplete")))),
+                entry("{backups}", store(Release.FIFTH, folder.resolve("backups"))),
+                entry("{plain}", log(folder.resolve("sound"), "plain")),
+                entry("{compacted}", log(folder.resolve("sound"), "compacted")),
+                entry("{damaged}", damaged),
+                entry("{new}", folder.resolve("new")),
+                entry("{secrets}", folder.resolve("secrets")),
+                entry("{stopped}", folder.resolve("stopped")),
+                entry("{report}", JsonCase.FILE.resolveSibling("report.json")),
+                entry("{wanted}", JsonCase.FILE.resolveSibling("wanted.yaml")));
     }
 
-    private static Path store(Path data) throws IOException {
-        ReleasedData.unpack(Release.FOURTH, data);
+    private static Path store(Release release, Path data) throws IOException {
+        ReleasedData.unpack(release, data);
         return RecordedTier.store(data);
     }
 
@@ -105,15 +102,15 @@ final class ReleasedJson {
         }
     }
 
-    /** Returns the cases that a released build can run. */
-    static List<JsonCase> cases(Release release) throws IOException {
-        var options = ReleasedNames.OPTIONS.read(release);
+    /** Returns the cases that the released build can run. */
+    static List<JsonCase> cases() throws IOException {
+        var options = ReleasedNames.OPTIONS.read();
         return JsonCase.all().stream().filter(each -> each.runsWith(options)).toList();
     }
 
-    static Map<String, JsonOutput> read(Release release) throws IOException {
+    static Map<String, JsonOutput> read() throws IOException {
         Map<String, JsonOutput> outputs = new LinkedHashMap<>();
-        for (String text : Files.readString(release.recorded(FILE)).split("\n\n", -1)) {
+        for (String text : Files.readString(FILE).split("\n\n", -1)) {
             List<String> lines = text.lines().toList();
             outputs.put(
                     lines.get(0).substring("== ".length()),
@@ -124,13 +121,13 @@ final class ReleasedJson {
         return outputs;
     }
 
-    static void write(Release release, Map<String, JsonOutput> outputs) throws IOException {
+    static void write(Map<String, JsonOutput> outputs) throws IOException {
         List<String> lines = new ArrayList<>();
         outputs.forEach(
                 (title, output) -> {
                     lines.addAll(List.of("", "== " + title, "exit code " + output.exitCode()));
                     lines.addAll(output.lines());
                 });
-        Files.write(release.recorded(FILE), lines.subList(1, lines.size()));
+        Files.write(FILE, lines.subList(1, lines.size()));
     }
 }

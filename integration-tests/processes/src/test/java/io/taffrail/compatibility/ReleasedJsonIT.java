@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
 import io.taffrail.node.NodeProcess;
-import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild.Outcome;
 import io.taffrail.node.SharedNode;
 import java.io.ByteArrayOutputStream;
@@ -26,10 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks that commands print the JSON that the released builds print. */
+/** Checks that commands print the JSON that the latest release prints. */
 @ExtendWith(SharedNode.class)
 class ReleasedJsonIT {
     /** Command that no case can run, because it reads a service account from a fixed path. */
@@ -40,43 +37,31 @@ class ReleasedJsonIT {
         Map<String, JsonOutput> outputs =
                 ReleasedJson.run(JsonCase.all(), ReleasedJsonIT::runHere, node.api(), folder);
         List<DynamicTest> tests = new ArrayList<>();
-        for (Release release : Release.values()) {
-            Map<String, JsonOutput> recorded = ReleasedJson.read(release);
-            for (JsonCase each : ReleasedJson.cases(release)) {
-                String title = each.title();
-                tests.add(
-                        dynamicTest(
-                                release + ": " + title,
-                                () -> compare(each, outputs.get(title), recorded.get(title))));
-            }
+        Map<String, JsonOutput> recorded = ReleasedJson.read();
+        for (JsonCase each : ReleasedJson.cases()) {
+            String title = each.title();
+            tests.add(
+                    dynamicTest(
+                            title, () -> compare(each, outputs.get(title), recorded.get(title))));
         }
         return tests;
     }
 
     private static void compare(JsonCase command, JsonOutput output, JsonOutput recorded)
             throws IOException {
-        assertThat(recorded)
-                .as("recording of '%s'; see ReleasedBuildIT", command.title())
-                .isNotNull();
+        assertThat(recorded).as("recording of '%s'; see RecordingsIT", command.title()).isNotNull();
         try {
             if (command.usesNode()) {
                 output.requireAllOf(recorded);
             } else {
-                output.requireSameAs(promised(command, recorded));
+                output.requireSameAs(recorded);
             }
         } catch (AssertionError e) {
             throw new AssertionError(
-                    "'%s' in json-commands.txt no longer prints what a released build prints:%s"
+                    "'%s' in json-commands.txt no longer prints what the released build prints:%s"
                             .formatted(command.title(), e.getMessage()),
                     e);
         }
-    }
-
-    /** Applies the one change of an exit code that docs/reference/compatibility.md announces. */
-    private static JsonOutput promised(JsonCase command, JsonOutput recorded) {
-        return command.title().equals("dump a damaged log")
-                ? new JsonOutput(1, recorded.lines())
-                : recorded;
     }
 
     static Outcome runHere(List<String> arguments) {
@@ -100,7 +85,7 @@ class ReleasedJsonIT {
         }
     }
 
-    /** Released builds refuse unknown fields in the file of {@code cluster reassign --file}. */
+    /** The released build refuses unknown fields in the file of {@code cluster reassign --file}. */
     @Test
     void addsNoFieldToAPlan() throws IOException {
         String plan =
@@ -113,7 +98,6 @@ class ReleasedJsonIT {
 """);
     }
 
-    /** Released builds print these characters as they are. A parser reads the same text. */
     @Test
     void escapesTheControlCharactersThatJsonAllows() throws IOException {
         String groups = "ListGroups groups { group_id: '\\177\\302\\233\\342\\200\\256' }";
@@ -122,13 +106,12 @@ class ReleasedJsonIT {
                 .startsWith("{\"groupId\":\"\\u007F\\u009b\\u202e\",");
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void everyReleasedCommandWithJsonHasARecordedLine(Release release) throws IOException {
-        Set<String> options = ReleasedNames.OPTIONS.read(release);
-        Map<String, JsonOutput> recorded = ReleasedJson.read(release);
+    @Test
+    void everyReleasedCommandWithJsonHasARecordedLine() throws IOException {
+        Set<String> options = ReleasedNames.OPTIONS.read();
+        Map<String, JsonOutput> recorded = ReleasedJson.read();
 
-        assertThat(ReleasedJson.cases(release))
+        assertThat(ReleasedJson.cases())
                 .filteredOn(each -> !recorded.get(each.title()).lines().isEmpty())
                 .map(each -> each.commandIn(options) + " --output VALUE")
                 .containsAll(

@@ -19,11 +19,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that this build offers every name that a released build offers. */
+/**
+ * Checks that this build offers every name of the latest release, except the {@link RemovedNames}.
+ */
 @ExtendWith(SharedNode.class)
 class ReleasedNamesIT {
     @TempDir private Path folder;
@@ -32,6 +35,12 @@ class ReleasedNamesIT {
     void knowsTheLatestRelease() throws IOException {
         assertThat(Files.readString(Path.of("../..", "released-commit")).strip())
                 .isEqualTo(Release.latest().commit());
+    }
+
+    @Test
+    void eachRemovedNameBelongsToAList() throws IOException {
+        assertThat(Stream.of(ReleasedNames.values()).map(ReleasedNames::file))
+                .containsAll(RemovedNames.read().lists());
     }
 
     @Test
@@ -84,8 +93,7 @@ class ReleasedNamesIT {
         try (Console console =
                 Console.start(settings, out -> record -> out.write(record.value()))) {
             ReleasedNames.CONSOLE.requireAllIn(
-                    ConsoleRoutes.answers(
-                            console.url(), node, Release.latest(), ReleasedNames.CONSOLE.read()));
+                    ConsoleRoutes.answers(console.url(), node, ReleasedNames.CONSOLE.read()));
         }
     }
 
@@ -100,7 +108,7 @@ class ReleasedNamesIT {
 
     @Test
     void keepsMetrics(NodeProcess node) throws Exception {
-        Offer.use(node, "released-metrics", Release.latest());
+        Offer.use(node, "released-metrics");
         ReleasedNames.METRICS.requireAllIn(Offer.metrics(node));
     }
 }

@@ -13,11 +13,7 @@ import io.taffrail.node.ReleasedBuild;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.security.SecuredNode;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -30,38 +26,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(900)
 @ExtendWith(SharedNode.class)
 class ReleasedPackagesIT {
-    private static final Pattern PYTHON_CALL = Pattern.compile("([\\w.]+)\\((.*)\\)(.*)");
-
     @TempDir private Path copy;
 
     @ParameterizedTest
     @EnumSource
     void keepsPublicNames(ClientPackage client) throws Exception {
         client.installCurrent(copy);
-        client.released().requireAllIn(withLongerCalls(client, client.names(copy)));
-    }
-
-    /**
-     * Adds the released calls of Python that pass a parameter which has become optional. {@code
-     * send(topic, value)} still works if only {@code topic} is required and {@code value} follows
-     * it.
-     */
-    private static Set<String> withLongerCalls(ClientPackage client, Set<String> names) {
-        if (client != ClientPackage.PYTHON) {
-            return names;
-        }
-        Set<String> calls = new HashSet<>(names);
-        for (String name : names) {
-            Matcher call = PYTHON_CALL.matcher(name);
-            if (call.matches()) {
-                String required = call.group(2).isEmpty() ? "" : call.group(2) + ", ";
-                long position = required.chars().filter(each -> each == ',').count();
-                if (names.contains(call.group(1) + " takes value at " + position)) {
-                    calls.add("%s(%svalue)%s".formatted(call.group(1), required, call.group(3)));
-                }
-            }
-        }
-        return calls;
+        client.released().requireAllIn(client.names(copy));
     }
 
     /**
@@ -73,7 +44,7 @@ class ReleasedPackagesIT {
     void theReleasedPackageHasTheListedNamesAndWorksWithThisBuild(
             ClientPackage client, NodeProcess node, @TempDir Path other) throws Exception {
         client.install(ReleasedBuild.sources(Release.latest()), copy);
-        client.released().requireRecorded(Release.latest(), client.names(copy));
+        client.released().requireRecorded(client.names(copy));
 
         List<String> blocks =
                 Page.read(copy.resolve("README.md")).blocks().stream()

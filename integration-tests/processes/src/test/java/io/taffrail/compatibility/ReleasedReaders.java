@@ -20,8 +20,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Commands of a released build that keep reading the topic "t": alone, and in the group "g". */
+/** Commands of a released build that keep reading a topic: alone, and in the group "readers". */
 final class ReleasedReaders implements AutoCloseable {
+    static final String TOPIC = "transactional";
+
+    private static final String GROUP = "readers";
     private static final String UNTIL_END = "until-end";
 
     private final ReleasedBuild released;
@@ -29,7 +32,6 @@ final class ReleasedReaders implements AutoCloseable {
     private final Path folder;
     private final ManagedChannel channel;
     private final Map<Path, Process> byOutput = new LinkedHashMap<>();
-    private boolean hasMember;
 
     ReleasedReaders(ReleasedBuild released, HostPort api, Path folder) {
         this.released = released;
@@ -43,18 +45,15 @@ final class ReleasedReaders implements AutoCloseable {
         return channel;
     }
 
-    void start(boolean withMember) throws IOException {
-        hasMember = withMember;
+    void start() throws IOException {
         start("alone");
-        if (withMember) {
-            start("member", "--group", "g");
-        }
+        start("member", "--group", GROUP);
     }
 
     private void start(String name, String... options) throws IOException {
         List<String> command = released.java();
         command.addAll(
-                List.of("io.taffrail.cli.Main", "--bootstrap", api.toString(), "consume", "t"));
+                List.of("io.taffrail.cli.Main", "--bootstrap", api.toString(), "consume", TOPIC));
         command.addAll(List.of(options));
         Path output = folder.resolve(name);
         byOutput.put(
@@ -81,7 +80,7 @@ final class ReleasedReaders implements AutoCloseable {
     /** Checks that these readers and a new one get exactly the values, and the group's lag. */
     void requireAtEnd(long lag, String... values) throws Exception {
         requireWaiting(lag, values);
-        assertThat(run("consume", "t", "--until-end").lines()).containsExactly(values);
+        assertThat(run("consume", TOPIC, "--until-end").lines()).containsExactly(values);
         requireOnly(values);
     }
 
@@ -92,12 +91,10 @@ final class ReleasedReaders implements AutoCloseable {
                     output + " has all values",
                     () -> Files.readAllLines(output).size() >= values.length);
         }
-        if (hasMember) {
-            // A released member commits the offset after its last record, not that after a marker.
-            Deadline.await("the group has the lag " + lag, () -> hasLag(lag));
-            assertThat(run("group", "describe", "g"))
-                    .containsPattern("(?m)^t +0 +\\d+ +" + lag + " ");
-        }
+        // A released member commits the offset after its last record, not that after a marker.
+        Deadline.await("the group has the lag " + lag, () -> hasLag(lag));
+        assertThat(run("group", "describe", GROUP))
+                .containsPattern("(?m)^" + TOPIC + " +0 +\\d+ +" + lag + " ");
         requireOnly(values);
     }
 
@@ -118,7 +115,7 @@ final class ReleasedReaders implements AutoCloseable {
 
     private boolean hasLag(long lag) {
         return GroupServiceGrpc.newBlockingStub(channel)
-                .describeGroup(DescribeGroupRequest.newBuilder().setGroupId("g").build())
+                .describeGroup(DescribeGroupRequest.newBuilder().setGroupId(GROUP).build())
                 .getPartitionsList()
                 .stream()
                 .anyMatch(

@@ -4,7 +4,6 @@ package io.taffrail.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.Release;
 import io.taffrail.node.ReleasedBuild;
@@ -16,17 +15,16 @@ import java.util.Map;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
-/** A group of Kafka's clients, from a released node behind a gateway to kafka.listen. */
+/** A group and a transaction of Kafka's clients, while the latest release is upgraded. */
 @Tag("upgrade")
-@Tag("also-soak")
 @Timeout(1800) // the first run compiles the released build
 class GatewayUpgradeIT {
     private static final String TOPIC = "orders";
+    private static final String PAYMENTS = "payments";
 
     private static void assertThatTheGroupReadsOnly(String value, KafkaClients kafka)
             throws Exception {
@@ -45,52 +43,47 @@ class GatewayUpgradeIT {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("io.taffrail.node.Release#toRun")
-    void theGroupContinuesAfterEachStep(Release release, @TempDir Path folder) throws Exception {
+    @Test
+    void theGroupAndAnOpenTransactionContinueAfterEachStep(@TempDir Path folder) throws Exception {
         HostPort address = FreePorts.next();
         KafkaClients direct = new KafkaClients(Map.of("bootstrap.servers", address.toString()));
-        try (NodeProcess node = NodeProcess.prepare(folder, "disk.reserve.bytes=0")) {
-            node.use(ReleasedBuild.of(release).java());
-            node.start();
-            try (GatewayProcess gateway = GatewayProcess.start(new Taffrail(folder, node.api()))) {
-                gateway.clients()
-                        .createTopic(
-                                TOPIC,
-                                1,
-                                Map.of(
-                                        "min.cleanable.dirty.ratio",
-                                        "0.1",
-                                        "min.compaction.lag.ms",
-                                        "0"));
-                assertThatTheGroupReadsOnly("released", gateway.clients());
-            }
-            assertThat(node.terminate()).isZero();
-
-            node.use(NodeProcess.presentProgram());
-            node.set("kafka.listen=" + address);
-            if (release.featureLevel() >= FeatureLevel.KAFKA_ENDPOINTS) {
-                node.start();
-                assertThatTheGroupReadsOnly("not finalized", direct);
-                assertThat(node.terminate()).isZero();
-            } else {
-                node.launch();
-                assertThat(node.awaitEnd()).isNotZero();
-                assertThat(node.log()).contains("kafka.listen needs feature level 4");
-            }
-
-            node.set("kafka.listen=");
+        try (NodeProcess node =
+                NodeProcess.prepare(folder, "disk.reserve.bytes=0", "kafka.listen=" + address)) {
+            node.use(ReleasedBuild.of(Release.latest()).java());
             node.start();
             Taffrail taffrail = new Taffrail(folder, node.api());
+            direct.createTopic(
+                    TOPIC,
+                    1,
+                    Map.of("min.cleanable.dirty.ratio", "0.1", "min.compaction.lag.ms", "0"));
+            direct.createTopic(PAYMENTS, 1, Map.of());
             try (GatewayProcess gateway = GatewayProcess.start(taffrail)) {
-                assertThatTheGroupReadsOnly("upgraded", gateway.clients());
+                assertThatTheGroupReadsOnly("new gateway, released node", gateway.clients());
             }
-            taffrail.run("cluster", "finalize").requireDone();
-            assertThat(node.terminate()).isZero();
+            assertThatTheGroupReadsOnly("released", direct);
 
-            node.set("kafka.listen=" + address);
-            node.start();
-            assertThatTheGroupReadsOnly("finalized", direct);
+            try (var writer =
+                    direct.producer(
+                            "transactional.id", "writer", "transaction.timeout.ms", 600_000)) {
+                writer.initTransactions();
+                writer.beginTransaction();
+                writer.send(new ProducerRecord<>(PAYMENTS, "released")).get();
+                assertThat(node.terminate()).isZero();
+
+                node.use(NodeProcess.presentProgram());
+                node.start();
+                assertThatTheGroupReadsOnly("upgraded", direct);
+                writer.send(new ProducerRecord<>(PAYMENTS, "upgraded")).get();
+
+                taffrail.runHere("cluster", "finalize").requireDone();
+                assertThatTheGroupReadsOnly("finalized", direct);
+                writer.commitTransaction();
+            }
+            try (var reader = direct.reader(PAYMENTS, "isolation.level", "read_committed")) {
+                assertThat(KafkaClients.read(reader, 2))
+                        .extracting(ConsumerRecord::value)
+                        .containsExactly("released", "upgraded");
+            }
         }
     }
 }

@@ -14,8 +14,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs {@code buf} on the .proto files. */
 @Tag("tools")
@@ -38,12 +36,13 @@ class ProtoLintTest {
                 .isEqualTo(new Outcome(0, ""));
     }
 
-    /** Programs that were generated from the released files must work with this build. */
-    @ParameterizedTest
-    @EnumSource
-    void keepsTheReleasedMessagesAndMethods(Release release, @TempDir Path released)
-            throws IOException {
-        String commit = release.commit().substring(0, 7);
+    /**
+     * Programs that were generated from the released files must work with this build, and stored
+     * messages must stay readable. Each release has passed this test against the one before.
+     */
+    @Test
+    void keepsTheReleasedMessagesAndMethods(@TempDir Path released) throws IOException {
+        String commit = Release.latest().commit().substring(0, 7);
         copy(API.resolve("src/test/released").resolve(commit), released.resolve("protobuf"));
         copy(API.resolve("target/imported-protos"), released.resolve("imported-protos"));
         Files.writeString(
