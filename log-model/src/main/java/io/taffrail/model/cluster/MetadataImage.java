@@ -332,12 +332,7 @@ public final class MetadataImage {
      * there are fewer. Brokers that are being decommissioned do not count.
      */
     public int defaultReplicationFactor(int configured) {
-        // Replay only: brokers no longer serve below this level.
-        boolean countsAbsent = featureLevel() >= FeatureLevel.ABSENT_REPLICAS;
-        long count =
-                brokers().stream()
-                        .filter(each -> !each.decommissioning() && (each.active() || countsAbsent))
-                        .count();
+        long count = brokers().stream().filter(each -> !each.decommissioning()).count();
         return configured > 0 ? configured : (int) Math.max(1, Math.min(3, count));
     }
 }
