@@ -32,7 +32,6 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaFault;
-import io.taffrail.model.cluster.TopicEntry;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
@@ -125,31 +124,18 @@ class ControllerErrorsTest {
     // Versions
 
     @Test
-    @Provokes(LogError.FEATURE_LEVEL_TOO_LOW)
-    void rulesAndGroupsBeforeTheUpgradeIsFinalized() {
-        start(FeatureLevel.MIN, 1);
-        refusal(quotas(1)).is(LogError.FEATURE_LEVEL_TOO_LOW).with("required", FeatureLevel.ACCESS);
-        refusal(
-                        change().setCreateTopic(
-                                        CreateTopicRequest.newBuilder()
-                                                .setTopic(TopicEntry.GROUPS)))
-                .is(LogError.FEATURE_LEVEL_TOO_LOW)
-                .with("required", FeatureLevel.GROUPS);
-    }
-
-    @Test
     @Provokes(LogError.NODE_TOO_OLD)
     void finalizingWithOlderBrokers() {
-        start(FeatureLevel.MIN, 1);
-        apply(BrokerCommands.toModel(registration(2, FeatureLevel.MIN)));
-        apply(BrokerCommands.toModel(registration(3, FeatureLevel.MIN)));
+        start(FeatureLevel.SERVED, 1);
+        apply(BrokerCommands.toModel(registration(2, FeatureLevel.SERVED)));
+        apply(BrokerCommands.toModel(registration(3, FeatureLevel.SERVED)));
         finalizing().is(LogError.NODE_TOO_OLD).with("node_ids", "2,3");
     }
 
     @Test
     @Provokes(LogError.CONTROLLER_UNREACHABLE)
     void finalizingWithSilentControllers() {
-        start(FeatureLevel.MIN);
+        start(FeatureLevel.SERVED);
         controller.addFollower(2, 0, 0);
         controller.addFollower(3, 0, 0);
         finalizing().is(LogError.CONTROLLER_UNREACHABLE).with("node_ids", "2,3");

@@ -33,8 +33,12 @@ class ErrorTableTest {
                     PermissionTests.class,
                     QuotaTests.class);
 
-    /** Errors that no node sends, because there are no quotas and only one kind of group. */
-    private static final Set<LogError> NOT_ISSUED = EnumSet.of(LogError.WRONG_GROUP_KIND);
+    /**
+     * Errors that no node sends, because no request needs level 6 and there is only one kind of
+     * group.
+     */
+    private static final Set<LogError> NOT_ISSUED =
+            EnumSet.of(LogError.WRONG_GROUP_KIND, LogError.FEATURE_LEVEL_TOO_LOW);
 
     @ParameterizedTest
     @EnumSource
