@@ -39,6 +39,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -52,18 +53,20 @@ final class TestQuorum implements AutoCloseable {
     private final Map<Integer, DirectoryId> disks = new TreeMap<>();
     private final Map<Integer, Running> running =
             new ConcurrentSkipListMap<>(); // some tests use it from a second thread
+    private final Map<DirectoryId, TestHome> homes = new ConcurrentHashMap<>();
     private long snapshotThreshold = 20_000;
 
     /** Controller that is running. */
     final class Running implements AutoCloseable {
         final ControllerNode node;
         final CompletableFuture<String> death = new CompletableFuture<>();
-        final TestHome home = new TestHome();
+        final TestHome home;
         final ManagedChannel channel;
         private final HostPort api;
         private final Server server;
 
         private Running(ControllerSettings settings) throws Exception {
+            home = homes.computeIfAbsent(settings.directoryId(), disk -> new TestHome());
             ControllerEnvironment base = TestSettings.environment(death::complete);
             node =
                     ControllerNode.start(

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeSet;
 
 /** Released names that this build lacks on purpose. Their file describes its own format. */
@@ -33,9 +32,9 @@ record RemovedNames(List<String> lines) {
      *
      * @param kind what a name of this list is, for the message
      */
-    void check(String list, String kind, SortedSet<String> released, Set<String> offered) {
+    void check(String list, String kind, Set<String> released, Set<String> offered) {
         String start = list + SEPARATOR;
-        SortedSet<String> unlisted = new TreeSet<>(released);
+        Set<String> unlisted = new TreeSet<>(released);
         unlisted.removeAll(offered);
         List<String> wrong = new ArrayList<>();
         for (String line : lines.stream().filter(each -> each.startsWith(start)).toList()) {

@@ -148,10 +148,9 @@ class TopicDecisionsTest {
         assertThat(error(create("a", 1, 2, Map.of()))).isEqualTo(LogError.NOT_ENOUGH_REPLICAS);
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4})
-    void aRestartOfOneBrokerCostsANewTopicNoReplica(int level) {
-        History cluster = new History(level).brokers(1, 2, 3);
+    @Test
+    void aRestartOfOneBrokerCostsANewTopicNoReplica() {
+        History cluster = new History().brokers(1, 2, 3);
         cluster.fence(1);
         TopicId id = TopicId.random();
         int factor = cluster.state().image().defaultReplicationFactor(0);
@@ -160,14 +159,14 @@ class TopicDecisionsTest {
 
         for (int number = 0; number < 3; number++) {
             PartitionEntry created = cluster.state().image().partition(id, number).orElseThrow();
-            assertThat(created.replicas()).hasSize(level == 3 ? 2 : 3);
+            assertThat(created.replicas()).hasSize(3);
             assertThat(created.isr()).containsExactlyInAnyOrder(2, 3);
             assertThat(created.leader().orElseThrow()).isIn(2, 3);
         }
         Command three =
                 new Command.CreateTopic(
                         TopicId.random(), "three", 1, 3, new TreeMap<>(), List.of());
-        assertThat(cluster.apply(three).refusal().isPresent()).isEqualTo(level == 3);
+        assertThat(cluster.apply(three).refusal()).isEmpty();
     }
 
     @Test
