@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller;
 
+import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
+import java.util.Optional;
 
 /**
  * Storage for facts about the cluster that a node belongs to. It is outside Raft's own folder, and
@@ -21,6 +23,12 @@ public interface ClusterHome {
      * refuse to start with this node's data. Durable when this method returns.
      */
     void reached(int featureLevel) throws IOException;
+
+    /**
+     * Asks the other nodes for their builds, and returns why the cluster must not be migrated now.
+     * Blocks for seconds if a node does not answer.
+     */
+    Optional<String> obstacleToMigration(MetadataImage image);
 
     /** Returns the format version of the node's data. Does not block. */
     int format();

@@ -483,8 +483,14 @@ public final class BrokerSession implements ControllerContact, AutoCloseable {
                             + " refuses this broker, whose data is in "
                             + directory.path()
                             + ": "
-                            + status.getDescription());
+                            + status.getDescription()
+                            + (needsMigration(status) ? ". " + FeatureLevel.MIGRATION_STEPS : ""));
         }
+    }
+
+    /** Returns whether the controller of an earlier release refuses this broker's lowest level. */
+    private static boolean needsMigration(Status refusal) {
+        return String.valueOf(refusal.getDescription()).contains("start an older version");
     }
 
     /**

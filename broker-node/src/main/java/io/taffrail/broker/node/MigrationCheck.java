@@ -19,6 +19,7 @@ import io.taffrail.controller.ratis.StoredState;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ import java.util.concurrent.Future;
 /**
  * Check that a node whose data still needs the migration does not start beside older nodes (P31).
  * It runs on the starting thread before the data directory is opened, so a refused node can go back
- * to its former version.
+ * to its former version. The active controller repeats it just before it migrates.
  *
  * <p>A node that does not answer counts as stopped, because it may be gone for good. That is safe:
  * if it returns with an older build, it gets no entries of the controllers' log, and cannot
@@ -70,36 +71,43 @@ final class MigrationCheck {
         if (found.isEmpty() || found.get().nodeId() != config.nodeId()) {
             return; // opening the directory reports a wrong node id
         }
-        List<String> older = olderAmong(otherNodes(found.get()));
-        if (!older.isEmpty()) {
+        Optional<String> obstacle = obstacle(storedImage(found.get()));
+        if (obstacle.isPresent()) {
             throw new NodeStartException(
-                    ("the data in %s has feature level %d, and these nodes"
-                                    + " still run an older version: %s. Nothing was changed, so this node's former version can"
-                                    + " start again. %s. If the cluster has been finalized while this node was down, start the node once with version 1.1")
+                    "the data in %s has feature level %d, and was not changed: %s. If the cluster has been finalized while this node was down, start the node once with version 1.1"
                             .formatted(
                                     found.get().path(),
                                     found.get().featureLevel(),
-                                    String.join(", ", older),
-                                    FeatureLevel.MIGRATION_STEPS));
+                                    obstacle.get()));
         }
     }
 
-    /** Returns the listed controllers and, if this node is one, the brokers that it remembers. */
-    private SortedMap<Integer, HostPort> otherNodes(UnmigratedDirectory directory)
+    private MetadataImage storedImage(UnmigratedDirectory directory)
             throws ControllerStartException {
+        if (!config.has(Role.CONTROLLER)) {
+            return MetadataImage.EMPTY;
+        }
+        PeerName self = new PeerName(config.nodeId(), directory.directoryId());
+        return StoredState.read(directory.raftDirectory(), self)
+                .map(ControllerState::image)
+                .orElse(MetadataImage.EMPTY);
+    }
+
+    /** Asks the listed controllers and the brokers of an image, and names those that are older. */
+    Optional<String> obstacle(MetadataImage image) {
         SortedMap<Integer, HostPort> nodes = new TreeMap<>();
-        if (config.has(Role.CONTROLLER)) {
-            PeerName self = new PeerName(config.nodeId(), directory.directoryId());
-            Optional<ControllerState> stored = StoredState.read(directory.raftDirectory(), self);
-            if (stored.isPresent()) {
-                for (BrokerEntry broker : stored.get().image().brokers()) {
-                    broker.apiAddress().ifPresent(api -> nodes.put(broker.brokerId(), api));
-                }
-            }
+        for (BrokerEntry broker : image.brokers()) {
+            broker.apiAddress().ifPresent(api -> nodes.put(broker.brokerId(), api));
         }
         config.controllers().forEach(controller -> nodes.put(controller.id(), controller.api()));
         nodes.remove(config.nodeId());
-        return nodes;
+        List<String> older = olderAmong(nodes);
+        if (older.isEmpty()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                "these nodes still run an older version: %s. This node's former version can start again. %s"
+                        .formatted(String.join(", ", older), FeatureLevel.MIGRATION_STEPS));
     }
 
     /** Asks all nodes at once, and describes those that answer as older builds do. */

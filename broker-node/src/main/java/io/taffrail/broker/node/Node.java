@@ -312,7 +312,7 @@ public final class Node implements AutoCloseable {
                         new ControllerEnvironment(
                                 environment.clock(),
                                 environment.connections()::open,
-                                new Home(spare),
+                                new Home(spare, new MigrationCheck(config, environment)),
                                 onDeath,
                                 security.map(Node::raftTls)));
         node.registerMetrics(registry);
@@ -326,9 +326,16 @@ public final class Node implements AutoCloseable {
     /** Stores in the data directory what the controller learns about its cluster. */
     private final class Home implements ClusterHome {
         private final RaftSpare spare;
+        private final MigrationCheck migration;
 
-        Home(RaftSpare spare) {
+        Home(RaftSpare spare, MigrationCheck migration) {
             this.spare = spare;
+            this.migration = migration;
+        }
+
+        @Override
+        public Optional<String> obstacleToMigration(MetadataImage image) {
+            return migration.obstacle(image);
         }
 
         @Override

@@ -73,7 +73,7 @@ class MigrationCheckTest {
 
         assertRefused(
                 config(),
-                "has feature level 1, and these nodes still run an older version: node 5 at "
+                "has feature level 1, and was not changed: these nodes still run an older version: node 5 at "
                         + older);
     }
 

@@ -2,7 +2,9 @@
 package io.taffrail.controller;
 
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -13,6 +15,7 @@ public final class TestHome implements ClusterHome {
     private final AtomicInteger format = new AtomicInteger(FeatureLevel.MIN);
     private volatile String clusterId = "";
     private volatile boolean failing;
+    private volatile Optional<String> obstacle = Optional.empty();
 
     @Override
     public void belongTo(String id) {
@@ -22,6 +25,15 @@ public final class TestHome implements ClusterHome {
     @Override
     public void reached(int featureLevel) {
         format.accumulateAndGet(featureLevel, Math::max);
+    }
+
+    @Override
+    public Optional<String> obstacleToMigration(MetadataImage image) {
+        return obstacle;
+    }
+
+    public void findOlderNodes(String text) {
+        obstacle = Optional.of(text);
     }
 
     @Override

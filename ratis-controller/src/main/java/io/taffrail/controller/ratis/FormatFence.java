@@ -4,7 +4,9 @@ package io.taffrail.controller.ratis;
 import com.google.common.collect.Iterables;
 import io.taffrail.controller.ClusterHome;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
+import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
@@ -42,12 +44,24 @@ final class FormatFence {
         return name.concat(SUFFIX);
     }
 
-    /**
-     * Returns whether this node's data is from before the migration, or has seen it begin. If not,
-     * the node has joined a running cluster of older builds, which its election must not migrate.
-     */
-    boolean mayMigrate() {
-        return home.format() != FeatureLevel.SERVED;
+    /** Raises the fence for this leader's migration, or returns why it must not migrate. Blocks. */
+    Optional<String> prepareMigration(MetadataImage image) {
+        if (home.format() == FeatureLevel.SERVED) { // a new directory, which has seen no migration
+            return Optional.of(
+                    "this controller was added to a cluster of an older version. "
+                            + FeatureLevel.MIGRATION_STEPS);
+        }
+        // Older nodes may have started since this node's own start, and even have elected it.
+        Optional<String> obstacle = isRaised() ? Optional.empty() : home.obstacleToMigration(image);
+        if (obstacle.isPresent()) {
+            return obstacle;
+        }
+        try {
+            raise();
+            return Optional.empty();
+        } catch (IOException e) {
+            return Optional.of("cannot begin the migration: " + e.getMessage());
+        }
     }
 
     /** Raises the format of this node's directory. Blocks for an fsync the first time. */

@@ -14,7 +14,6 @@ import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.controller.quorum.TooLargeException;
 import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -351,27 +350,14 @@ public final class RaftMember implements Quorum, AutoCloseable {
     @Override
     public CompletableFuture<Applied> submit(Command command, long timeMs) {
         Optional<String> obstacle =
-                command instanceof Command.Migrate ? prepareMigration() : Optional.empty();
+                command instanceof Command.Migrate
+                        ? fence.prepareMigration(state().image())
+                        : Optional.empty();
         if (obstacle.isPresent()) {
             machine.die(obstacle.get());
             return CompletableFuture.failedFuture(new NotActiveException(obstacle.get(), null));
         }
         return submit(CommandCodec.encode(command, timeMs).asReadOnlyByteBuffer());
-    }
-
-    /** Raises the fence, or returns why this controller cannot migrate its cluster (P31). */
-    private Optional<String> prepareMigration() {
-        if (!fence.mayMigrate()) {
-            return Optional.of(
-                    "this controller was added to a cluster of an older version. "
-                            + FeatureLevel.MIGRATION_STEPS);
-        }
-        try {
-            fence.raise();
-            return Optional.empty();
-        } catch (IOException e) {
-            return Optional.of("cannot begin the migration: " + e.getMessage());
-        }
     }
 
     @Override

@@ -266,8 +266,13 @@ final class SessionDuties {
      * Refuses a broker that ran on through a migration, for example behind a network partition
      * (P31). The decision would accept it, because its process is still the registered one.
      */
-    private static void requireServedLevel(Command.RegisterBroker command) {
+    private void requireServedLevel(Command.RegisterBroker command) {
         if (command.maxFeatureLevel() < FeatureLevel.SERVED) {
+            if (proposer.state().image().featureLevel() < FeatureLevel.SERVED) { // it may yet fail
+                throw Status.UNAVAILABLE
+                        .withDescription("this controller is migrating the cluster")
+                        .asRuntimeException();
+            }
             throw Status.FAILED_PRECONDITION
                     .withDescription(
                             ("the cluster has been upgraded, but broker %d still runs version %s:"

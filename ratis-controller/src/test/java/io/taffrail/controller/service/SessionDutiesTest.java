@@ -84,6 +84,9 @@ class SessionDutiesTest {
                         .setSoftwareVersion("1.0.0")
                         .build();
         assertThat(log.propose(BrokerCommands.toModel(older))).isCompleted();
+        assertThatThrownBy(() -> duties.register(null, older))
+                .as("before the migration is committed")
+                .hasMessageStartingWith("UNAVAILABLE");
         assertThat(log.propose(new Command.Migrate())).isCompleted();
 
         assertThatThrownBy(() -> duties.register(null, older))

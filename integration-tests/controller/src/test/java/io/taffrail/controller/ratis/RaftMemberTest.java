@@ -126,6 +126,16 @@ class RaftMemberTest {
     }
 
     @Test
+    void aLeaderBesideOlderNodesEndsAndKeepsItsWayBack() throws Exception {
+        home.findOlderNodes("node 2 is older");
+        try (RaftMember member = start()) {
+            assertThat(member.submit(new Command.Migrate(), 5)).isCompletedExceptionally();
+            assertThat(events.death.getNow("")).isEqualTo("node 2 is older");
+            assertThat(home.format()).isEqualTo(FeatureLevel.MIN);
+        }
+    }
+
+    @Test
     void keepsItsStateAndItsClusterOverARestart() throws Exception {
         String clusterId;
         try (RaftMember member = start()) {
