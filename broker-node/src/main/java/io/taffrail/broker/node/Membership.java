@@ -166,7 +166,7 @@ final class Membership {
             lookWhetherInEffect();
         }
 
-        private void lookWhetherInEffect() {
+        private void lookWhetherInEffect() throws IOException {
             if (replicas.isComplete() && readiness.onInEffect()) {
                 LOG.info(
                         "{} replicas are open, {} of them as leaders; {} bytes verified",
@@ -174,6 +174,7 @@ final class Membership {
                         replicas.counts().leading(),
                         replicas.counts().verifiedBytes());
                 session.healthChanged();
+                setting.directory().onLogsOpened();
             }
         }
 

@@ -5,6 +5,7 @@ import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
+import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.files.SpareFile;
 import io.taffrail.logstore.recovery.CleanMark;
 import io.taffrail.model.Clock;
@@ -32,6 +33,7 @@ public final class DataDirectory implements AutoCloseable {
 
     static final String LOGS = "logs";
     static final String RAFT = "raft";
+    private static final String MIGRATING = "migrating";
 
     private final FeatureLevelLog levelLog = new FeatureLevelLog();
     private final FileSystem files;
@@ -55,7 +57,9 @@ public final class DataDirectory implements AutoCloseable {
         this.lock = lock;
         properties = new DirectoryFormat(files, path).readOrFormat(nodeId, machine);
         requireNode(nodeId);
-        unmigratedAtStart = properties.formatVersion() < FeatureLevel.SERVED;
+        unmigratedAtStart =
+                properties.formatVersion() < FeatureLevel.SERVED
+                        || files.exists(path.resolve(MIGRATING));
         state = BrokerState.read(files, path);
         cleanMark = CleanMark.take(files, path); // before anything else is changed (P3)
         new SpareFile(files, path).releaseIfFull(); // only a running node can free its disk
@@ -198,15 +202,32 @@ public final class DataDirectory implements AutoCloseable {
      */
     public synchronized void raiseFormat(int version) throws DataDirectoryException {
         if (version > properties.formatVersion()) {
+            if (properties.formatVersion() < FeatureLevel.SERVED
+                    && version >= FeatureLevel.SERVED) {
+                store(
+                        () ->
+                                new SmallFile(
+                                                files,
+                                                path.resolve(MIGRATING),
+                                                "taffrail-migrating 1")
+                                        .replace(List.of()));
+            }
             NodeProperties raised = properties.withFormatVersion(version);
             store(() -> raised.write(files, path));
             properties = raised;
         }
     }
 
-    /** Returns whether the last process here ran in a cluster that still needed its migration. */
+    /** Returns whether the logs had not been opened since the migration when this process began. */
     public boolean unmigratedAtStart() {
         return unmigratedAtStart;
+    }
+
+    /** Ends the migration here, because the logs have been opened. A crash may undo this. */
+    public synchronized void onLogsOpened() throws IOException {
+        if (files.exists(path.resolve(MIGRATING))) {
+            files.delete(path.resolve(MIGRATING));
+        }
     }
 
     /** Returns the format version. It may be above the cluster's feature level (P31). */

@@ -179,6 +179,27 @@ final class DataDirectoryTest {
     }
 
     @Test
+    void aMigrationIsRememberedUntilTheLogsWereOpened() throws IOException {
+        open(3).close();
+        SmallFile identity =
+                new SmallFile(disk, DIRECTORY.resolve("node.properties"), "taffrail-node 1");
+        identity.replace(
+                identity.read().orElseThrow().stream()
+                        .map(line -> line.replace("format_version 5", "format_version 4"))
+                        .toList());
+        try (DataDirectory first = open(3)) {
+            first.storeFeatureLevel(FeatureLevel.SERVED);
+        }
+        try (DataDirectory second = open(3)) {
+            assertThat(second.unmigratedAtStart()).isTrue();
+            second.onLogsOpened();
+        }
+        try (DataDirectory third = open(3)) {
+            assertThat(third.unmigratedAtStart()).isFalse();
+        }
+    }
+
+    @Test
     void refusesANewerFormat() throws IOException {
         open(3).close();
         new SmallFile(disk, DIRECTORY.resolve("node.properties"), "taffrail-node 1")
