@@ -96,7 +96,7 @@
       </div>
       <div class="row">
         <label>Move to<select name="to" data-switch>
-          <option value="oldest">the oldest record</option><option value="newest">the end</option><option value="time">a time</option><option value="offset">an offset</option>
+          <option value="oldest">the oldest record</option><option value="newest">the end</option><option value="time">a time, but not forward</option><option value="offset">an offset</option>
         </select></label>
         <label data-when="time">Time in UTC<input name="time" type="datetime-local" step="1" required></label>
         <label data-when="offset">Offset<input name="offset" type="number" min="0" required></label>

@@ -188,26 +188,21 @@ final class QueueChanges {
         for (QueueFigures.Partition before : partitions(queue, targets.keySet())) {
             LogPosition target = targets.get(before.id());
             long from = before.cursor().position().offset();
-            boolean isReplay = request.getReplays() && target.offset() <= from;
+            boolean isReplay = request.getReplays();
+            long to = isReplay ? Math.min(from, target.offset()) : target.offset();
             response.addPartitions(
                     QueueReset.newBuilder()
                             .setPartition(before.id().partition())
                             .setPreviousOffset(from)
-                            .setOffset(target.offset())
-                            .setSkippedCount(before.census().count(from, target.offset()))
-                            .setSkippedCountExact(before.census().covers(from, target.offset()))
+                            .setOffset(to)
+                            .setSkippedCount(before.census().count(from, to))
+                            .setSkippedCountExact(before.census().covers(from, to))
                             .setDroppedCount(isReplay ? 0 : before.open()));
             if (isReplay) {
                 Replay replay = queue.replay(before.id(), target);
                 runs += replay.runs();
                 require(replay.refusal(runs));
                 moves.add(replay::run);
-            } else if (request.getReplays()
-                    && queue.hasEndedJobsFrom(before.id(), target.offset())) {
-                throw new RefusedException(
-                        LogFailure.of(
-                                LogError.INVALID_CONFIG,
-                                "this reset would skip unread jobs, and not repeat the ended ones after them: let a worker read the queue first, or reset it to earliest or latest"));
             } else {
                 moves.add(() -> queue.reset(before.id(), target));
             }

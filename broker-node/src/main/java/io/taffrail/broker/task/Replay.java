@@ -11,10 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Move of a cursor back, so that jobs run again (Q27). Unlike a reset, it keeps the generation, and
- * with it the unfinished jobs before the new position. Cancelled and dead jobs become skips. The
- * cursor cannot simply ask the {@link Endings}, which know no epochs and would let it pass a new
- * record at the offset of a cancelled one.
+ * Repetition of the jobs from a position on (Q27). Unlike a reset, it keeps the generation and
+ * never moves the cursor forward, so the unfinished jobs before the position stay. Cancelled and
+ * dead jobs become skips. The cursor cannot simply ask the {@link Endings}, which know no epochs
+ * and would let it pass a new record at the offset of a cancelled one.
  */
 public final class Replay {
     private final TaskTable table;
@@ -88,12 +88,22 @@ public final class Replay {
         inherited.beforeReset(lane);
         table.beforeReplay(lane);
         table.dropFrom(lane, position.offset());
-        runs.keySet().forEach(lane.skips::revoke);
+        runs.forEach(this::endAtPosition);
         cancelled
                 .asRanges()
                 .forEach(run -> lane.skips.addRun(run.lowerEndpoint(), run.upperEndpoint(), epoch));
-        lane.rewind(lane.cursor().generation(), position);
+        lane.rewind(
+                lane.cursor().generation(),
+                position.offset() <= lane.offset() ? position : lane.cursor().position());
         table.markChanged(lane);
         feeding.begin(lane);
+    }
+
+    /** Keeps only the part of a run that lies before the position. */
+    private void endAtPosition(long from, Skip run) {
+        if (from + run.runLength() > position.offset()) {
+            lane.skips.revoke(from);
+            lane.skips.addRun(from, position.offset(), run.leaderEpoch());
+        }
     }
 }

@@ -28,7 +28,10 @@ final class Skips {
     private final NavigableMap<Long, Skip> skips = new TreeMap<>();
 
     private final Set<Long> added = new TreeSet<>();
-    private final Set<Long> addedRuns = new TreeSet<>();
+
+    /** Last first, so that a run is shortened only after those that replace its end are stored. */
+    private final Set<Long> addedRuns = new TreeSet<Long>().reversed();
+
     private final Set<Long> revoked = new TreeSet<>();
 
     Skips(QueueMemory.Account memory) {

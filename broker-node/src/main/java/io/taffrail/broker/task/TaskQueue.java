@@ -366,15 +366,7 @@ public final class TaskQueue {
                 });
     }
 
-    /** Returns whether the cursor will pass a run of ended jobs at or after an offset (Q11). */
-    public boolean hasEndedJobsFrom(PartitionId partition, long offset) {
-        return table.lanes().get(partition).skips.all().entrySet().stream()
-                .anyMatch(each ->
-                        each.getValue().runLength() > 0
-                                && each.getKey() + each.getValue().runLength() > offset);
-    }
-
-    /** Returns the plan for a move back to a position that the partition's cursor has reached. */
+    /** Returns the plan for repeating the jobs of a partition from a position on. */
     public Replay replay(PartitionId partition, LogPosition position) {
         return new Replay(table, inherited, feeding, jobs, table.lanes().get(partition), position);
     }

@@ -339,6 +339,11 @@ class JobsTest {
         assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
         driver.log.addAll(driver.queues.takeRecords());
         driver.replaceCoordinator();
+        put(continues);
+        driver.run();
+    }
+
+    private void put(boolean continues) {
         LogPosition first = new LogPosition(0, OptionalInt.empty());
         assertThat(
                         driver.queues.put(
@@ -349,7 +354,6 @@ class JobsTest {
                                 new TreeMap<>(),
                                 driver.now()))
                 .isEmpty();
-        driver.run();
     }
 
     @Test
@@ -386,11 +390,28 @@ class JobsTest {
         driver.append(0);
         take(Action.CANCEL, driver.topic, 2);
         createSuccessor(true);
-        assertThat(driver.queue().hasEndedJobsFrom(driver.topic.id, 1)).isTrue();
 
         driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
 
         assertThat(driver.join(5).offsets()).containsExactly(1L);
+    }
+
+    @Test
+    void aReplayAheadOfTheCursorRepeatsOnlyTheJobsFromThereOn() {
+        Client worker = driver.join(1);
+        schedule(1, 60_000);
+        driver.append(0, 0, 0);
+        IntStream.range(0, 3).forEach(_ -> worker.settle(DONE));
+        worker.die();
+        createSuccessor(true);
+
+        driver.queue().replay(driver.topic.id, new LogPosition(3, OptionalInt.empty())).run();
+        driver.run();
+        driver.failOver();
+        Client next = driver.join(5);
+        driver.pass(60_000);
+
+        assertThat(next.offsets()).containsExactly(3L, 0L);
     }
 
     @Test

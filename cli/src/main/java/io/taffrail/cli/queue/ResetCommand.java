@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
         name = "reset",
         description = {
             "Let a work queue repeat or skip jobs.",
-            "--to latest drops all unfinished jobs. Going back repeats jobs, also those that are done, but keeps scheduled ones and runs no cancelled one. Dead letters stay, and a redrive ends. It says what it drops or repeats, and asks first."
+            "--to latest drops all unfinished jobs. Any other place drops none, and repeats the jobs from there on, also those that are done, but no cancelled one. Dead letters stay, and a redrive ends. It says what it drops or repeats, and asks first."
         })
 final class ResetCommand implements Callable<Integer> {
     private final Streams streams;

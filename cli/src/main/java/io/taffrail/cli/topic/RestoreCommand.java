@@ -152,7 +152,7 @@ final class RestoreCommand implements Callable<Integer> {
             return "the queue '%s' may count all restored records as dead letters, also redriven ones. 'taffrail topic trim' discards them"
                     .formatted(queue.queue());
         }
-        return "the queue '%s' runs all restored records again, also finished ones. To skip them, run 'taffrail queue reset %s --to @TIME' after the restore, before its workers start"
+        return "the queue '%s' runs all restored records again, also finished ones. To skip them, run 'taffrail queue reset %s --to latest' and then the same with '--to @TIME' after the restore, before its workers start"
                 .formatted(queue.queue(), queue.queue());
     }
 

@@ -502,8 +502,8 @@ public interface Admin {
     CompletableFuture<Long> redriveQueue(String queue);
 
     /**
-     * Lets a work queue continue at another position, which is not an offset. Where that lies ahead
-     * of the queue, the unfinished jobs before it are skipped. Going back keeps them.
+     * Drops all unfinished jobs of a work queue with the latest position. Any other start, except
+     * an offset, repeats the jobs from there on and drops none.
      */
     CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to);
 

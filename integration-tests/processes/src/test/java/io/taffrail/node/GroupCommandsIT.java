@@ -97,6 +97,27 @@ class GroupCommandsIT {
     }
 
     @Test
+    void resetToATimeSkipsNothingUnlessItCreatesTheGroup() throws Exception {
+        run("topic create lagging --partitions 2");
+        run("group reset lagging --topic lagging --to earliest");
+        run("topic alter lagging --partitions 3");
+        for (int partition = 0; partition < 3; partition++) {
+            run("produce lagging --message a --message b --partition " + partition);
+        }
+        run("group reset lagging --topic lagging --partition 1 --to 1");
+        long sentMs = System.currentTimeMillis();
+        Deadline.await("all records are older", () -> System.currentTimeMillis() > sentMs + 1);
+
+        for (String time : List.of("--to 1ms", "--by 1ms --topic lagging")) {
+            assertThat(run("group reset lagging " + time))
+                    .containsPattern("lagging +0 +0 +0\nlagging +1 +1 +1\nlagging +2 +0 +0\n");
+        }
+        assertThat(run("group reset lagging --by 1h")).containsPattern("lagging +1 +1 +0\n");
+        assertThat(run("group reset unborn --topic lagging --to 1ms"))
+                .containsPattern("lagging +0 +0 +2\n");
+    }
+
+    @Test
     void resetSaysWhenItCreatesTheGroup() throws IOException {
         run("topic create bills --partitions 1");
         String reset = "group reset biling --topic bills --to 0";

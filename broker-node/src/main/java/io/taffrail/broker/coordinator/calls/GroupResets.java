@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator.calls;
 
+import com.google.common.collect.Maps;
 import com.google.rpc.Status;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.PositionTranslator;
@@ -47,6 +48,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 
 /**
  * GroupService.ResetGroupOffsets: looks up the new positions, then passes them to the coordinator.
@@ -180,17 +182,19 @@ final class GroupResets {
                 GroupTopic.partitionOf(request.getGroupId()),
                 RequestSizes.ofLookups(selected.values().stream().mapToInt(List::size).sum()),
                 () ->
-                        targets(request, selected)
+                        findAll(selected, (topicId, numbers) -> find(request, topicId, numbers))
+                                .thenCompose(targets -> withoutSkips(request, targets))
                                 .thenCompose(targets -> withEpochs(request.getTo(), targets)));
     }
 
-    private CompletableFuture<Map<PartitionId, Found>> targets(
-            ResetGroupOffsetsRequest request, Map<TopicId, List<Integer>> selected) {
+    private static CompletableFuture<Map<PartitionId, Found>> findAll(
+            Map<TopicId, List<Integer>> selected,
+            BiFunction<TopicId, List<Integer>, CompletableFuture<Map<Integer, Found>>> lookup) {
         Map<PartitionId, Found> targets = new TreeMap<>();
         List<CompletableFuture<Void>> found = new ArrayList<>();
         selected.forEach((topicId, partitions) ->
                 found.add(
-                        find(request, topicId, partitions)
+                        lookup.apply(topicId, partitions)
                                 .thenAccept(results -> {
                                     synchronized (targets) {
                                         results.forEach((partition, result) ->
@@ -228,6 +232,58 @@ final class GroupResets {
                             }
                             return found;
                         });
+    }
+
+    /**
+     * Keeps a reset to a time from skipping records in the partitions that lag behind that time. A
+     * commit that follows this look at the group is undone, so its records are only repeated.
+     */
+    private CompletableFuture<Map<PartitionId, Found>> withoutSkips(
+            ResetGroupOffsetsRequest request, Map<PartitionId, Found> targets) {
+        if (!request.hasAgoMs() && !request.getTo().hasTimestampMs()) {
+            return CompletableFuture.completedFuture(targets);
+        }
+        return stored(request.getGroupId(), "", new TreeMap<>())
+                .exceptionallyCompose(GroupResets::noneIfUnknown)
+                .thenCompose(stored -> nextToRead(Maps.filterKeys(stored, targets::containsKey)))
+                .thenApply(next -> {
+                    next.forEach((partition, own) ->
+                            targets.merge(partition, own, GroupResets::earlier));
+                    return targets;
+                });
+    }
+
+    private static CompletableFuture<Map<PartitionId, GroupPosition>> noneIfUnknown(
+            Throwable thrown) {
+        return StatusTranslator.fromException(thrown)
+                        .filter(failure -> failure.error() == LogError.UNKNOWN_GROUP)
+                        .isPresent()
+                ? CompletableFuture.completedFuture(Map.of())
+                : CompletableFuture.failedFuture(thrown);
+    }
+
+    /** Returns the group's positions, and the log start where it has none, as for its lag (G9). */
+    private CompletableFuture<Map<PartitionId, Found>> nextToRead(
+            Map<PartitionId, GroupPosition> stored) {
+        return findAll(
+                        byTopic(Maps.filterValues(stored, each -> !each.hasPosition())),
+                        (topicId, partitions) ->
+                                offsets.find(topicId, partitions, GroupStart.EARLIEST))
+                .thenApply(next -> {
+                    stored.forEach((partition, each) ->
+                            next.putIfAbsent(
+                                    partition,
+                                    new Found.At(PositionTranslator.toModel(each.getPosition()))));
+                    return next;
+                });
+    }
+
+    /** Returns the lower position, or the failure if one is unknown. */
+    private static Found earlier(Found target, Found own) {
+        if (target instanceof Found.At wanted && own instanceof Found.At present) {
+            return wanted.position().offset() <= present.position().offset() ? target : own;
+        }
+        return target instanceof Found.Failed ? target : own;
     }
 
     /** Returns an offset that the operator chose, if the log contains it. */

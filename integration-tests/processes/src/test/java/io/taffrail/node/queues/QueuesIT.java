@@ -451,6 +451,25 @@ class QueuesIT {
     }
 
     @Test
+    void aReplayFromATimeDropsNoJobOfAQueueThatLagsBehindIt() throws Exception {
+        create();
+        send("a", "b");
+        long sentMs = System.currentTimeMillis();
+        Deadline.await("both records are older", () -> System.currentTimeMillis() > sentMs);
+        StartFrom time = StartFrom.timestampMs(sentMs + 1);
+        try (WorkCall worker = work(1)) {
+            Task held = worker.next();
+
+            assertThat(await(client.admin().resetQueue(name, time)))
+                    .singleElement()
+                    .matches(each -> each.offset() == 1 && each.skipped() + each.dropped() == 0);
+
+            assertThat(done(held).getRefusedCount()).isZero();
+            assertThat(text(worker.next())).isEqualTo("b#1");
+        }
+    }
+
+    @Test
     void aRecordFromBeforeALowerSizeLimitBecomesADeadLetter() throws Exception {
         send(new BigInteger(80_000, new Random(1)).toString(36)); // 10 KB even if compressed
         await(client.admin().alterTopicConfig(name, Map.of("max.message.bytes", "1000"), Set.of()));
