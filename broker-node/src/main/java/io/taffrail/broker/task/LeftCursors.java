@@ -93,7 +93,7 @@ final class LeftCursors {
 
     /**
      * Returns what a lane of the queue's topic leaves. Its generation is NONE, to tell it from a
-     * cursor of a creation or deletion that broke off, at which a successor would lose jobs.
+     * live cursor without an entry, as of a creation that broke off, at which a successor would lose jobs.
      */
     static Left jobsOf(String queue, Lane lane, QueueTable.Parts history) {
         RangeSet<Long> unfinished = unfinishedOf(lane);

@@ -132,17 +132,12 @@ public final class Queues {
             SortedMap<PartitionId, LogPosition> deadEnds,
             Moment now) {
         TaskQueue queue = new TaskQueue(name, entry, grants, accounts, now);
-        starts.forEach((partition, start) -> {
-            Optional<Left> former =
-                    continues ? left.take(name, partition, false) : Optional.empty();
-            queue.start(
-                    partition,
-                    former.map(Left::position)
-                            .filter(at -> at.offset() > start.offset())
-                            .orElse(start),
-                    OptionalLong.empty(),
-                    former.map(Left::parts).orElseGet(QueueTable.Parts::new));
-        });
+        List<Left> inherited = new ArrayList<>();
+        starts.forEach((partition, start) ->
+                (continues ? left.take(name, partition, false) : Optional.<Left>empty())
+                        .ifPresentOrElse(
+                                inherited::add,
+                                () -> queue.start(partition, start, OptionalLong.empty(), new QueueTable.Parts())));
         deadEnds.forEach((partition, end) -> {
             Optional<Left> former = left.take(name, partition, true);
             LogPosition start =
@@ -159,6 +154,15 @@ public final class Queues {
         queue.takeRecords(
                 pending); // first, because a partition without a cursor begins at offset 0
         pending.add(new QueueRecord.OfQueue(name, Optional.of(entry)));
+        // Left cursors are replaced after the entry, so that a write which breaks off keeps them.
+        for (Left former : inherited) {
+            LogPosition start = starts.get(former.partition());
+            queue.start(
+                    former.partition(),
+                    former.position().offset() > start.offset() ? former.position() : start,
+                    OptionalLong.empty(),
+                    former.parts());
+        }
         queues.put(name, queue);
     }
 

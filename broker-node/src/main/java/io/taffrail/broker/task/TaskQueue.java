@@ -511,9 +511,9 @@ public final class TaskQueue {
                 deletion.stream().filter(record -> !jobs.keeps(record)).forEach(rest::add);
             }
         }
-        // Close together, because a write that breaks off in between makes a successor repeat jobs.
-        records.add(new QueueRecord.OfQueue(name, Optional.empty()));
+        // A queue can go on from a left cursor, but a successor cannot from a live one.
         records.addAll(cursors);
+        records.add(new QueueRecord.OfQueue(name, Optional.empty()));
         records.addAll(rest);
         close();
         return left;

@@ -381,6 +381,35 @@ class JobsTest {
     }
 
     @Test
+    void aSuccessorRepeatsAndLosesNoJobWhereverADeletionOrCreationBreaksOff() {
+        Client worker = driver.join(2);
+        driver.append(0, 0, 0, 0);
+        worker.settle(DONE);
+        worker.settle(worker.tasks.remove(1).id(), DONE);
+        worker.die();
+        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        List<QueueRecord> writes = new ArrayList<>(driver.queues.takeRecords());
+        put(true);
+        writes.addAll(driver.queues.takeRecords());
+        List<QueueRecord> before = List.copyOf(driver.log);
+
+        for (int written = 0; written <= writes.size(); written++) {
+            driver.clients.clear();
+            driver.log.clear();
+            driver.log.addAll(before);
+            driver.log.addAll(writes.subList(0, written));
+            driver.replaceCoordinator();
+            if (driver.queues.all().isEmpty()) {
+                put(true);
+            }
+
+            assertThat(driver.join(5).offsets())
+                    .as("after %d of %s", written, writes)
+                    .containsExactlyInAnyOrder(1L, 3L);
+        }
+    }
+
+    @Test
     void aReplayInASuccessorRunsWhatItsPredecessorHadDone() {
         Client worker = driver.join(1);
         schedule(1, HOUR_MS);

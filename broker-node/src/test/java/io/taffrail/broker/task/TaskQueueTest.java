@@ -465,13 +465,6 @@ class TaskQueueTest {
         assertThat(mail.queue().settings().maxAttempts()).hasValue(9);
     }
 
-    /** A cursor for a successor cannot be made up, so the next coordinator deletes the old one. */
-    private static QueueRecord withoutSuccessor(QueueRecord record) {
-        return record instanceof QueueRecord.OfCursor cursor
-                ? new QueueRecord.OfCursor(cursor.queue(), cursor.partition(), Optional.empty())
-                : record;
-    }
-
     @Test
     void aDeletionThatBrokeOffIsFinishedByTheNextCoordinator() {
         Client worker = mail.join(1);
@@ -483,22 +476,15 @@ class TaskQueueTest {
         assertThat(mail.memory.usedBytes()).isZero();
 
         List<QueueRecord> deletion = mail.queues.takeRecords();
-        for (int written = 1; written <= deletion.size(); written++) {
+        int entry = deletion.indexOf(new QueueRecord.OfQueue(QueueDriver.QUEUE, Optional.empty()));
+        for (int written = entry + 1; written <= deletion.size(); written++) {
             QueueTable table = new QueueTable();
             Stream.concat(mail.log.stream(), deletion.stream().limit(written))
                     .forEach(table::apply);
             Queues next = Queues.begin(table, new Grant(1, 0), mail.memory, mail.now());
             assertThat(next.all()).isEmpty();
-            // Without its cursor, a history is deleted too.
             assertThat(next.takeRecords())
-                    .filteredOn(record ->
-                            !(record instanceof QueueRecord.OfHistoryStart start
-                                    && !start.partition().equals(mail.deadTopic.id)))
-                    .containsExactlyInAnyOrderElementsOf(
-                            deletion.stream()
-                                    .skip(written)
-                                    .map(TaskQueueTest::withoutSuccessor)
-                                    .toList());
+                    .containsExactlyInAnyOrderElementsOf(deletion.subList(written, deletion.size()));
         }
     }
 
