@@ -185,7 +185,9 @@ final class CoordinatedQueues implements QueueCoordinator {
         return change(
                 request.getQueue(),
                 () -> {
-                    QueueResponse response = QueueChanges.apply(queues, request, isGroup, now());
+                    int level = environment.cluster().image().featureLevel();
+                    QueueResponse response =
+                            QueueChanges.apply(queues, request, isGroup, level, now());
                     queues.find(request.getQueue())
                             .ifPresentOrElse(
                                     queue -> follow(queue, environment.cluster().image(), false),

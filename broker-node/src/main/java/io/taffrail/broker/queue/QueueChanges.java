@@ -77,7 +77,11 @@ final class QueueChanges {
     }
 
     static QueueResponse apply(
-            Queues queues, QueueRequest request, Predicate<String> isGroup, Moment now)
+            Queues queues,
+            QueueRequest request,
+            Predicate<String> isGroup,
+            int featureLevel,
+            Moment now)
             throws RefusedException {
         QueueResponse.Builder response = QueueResponse.newBuilder();
         if (request.hasPut()) {
@@ -89,7 +93,7 @@ final class QueueChanges {
         } else if (request.hasControl()) {
             response.setControl(control(find(queues, request.getQueue()), request.getControl()));
         } else {
-            require(queues.delete(request.getQueue(), request.getValidateOnly()));
+            require(queues.delete(request.getQueue(), featureLevel, request.getValidateOnly()));
         }
         return response.build();
     }

@@ -161,6 +161,7 @@ final class QueueRecords {
                             StoredSkip.newBuilder()
                                     .setLeaderEpoch(each.leaderEpoch())
                                     .setRunLength(each.runLength())
+                                    .setDueMs(each.dueMs())
                                     .build());
         }
         if (record instanceof QueueRecord.OfLinks page) {
@@ -351,7 +352,7 @@ final class QueueRecords {
     }
 
     private static Skip skip(StoredSkip stored) {
-        return new Skip(stored.getLeaderEpoch(), stored.getRunLength());
+        return new Skip(stored.getLeaderEpoch(), stored.getRunLength(), stored.getDueMs());
     }
 
     private static QueueRecord.Marks marks(StoredRange stored) {

@@ -195,7 +195,9 @@ record RemoteQueue(
                     long delayMs = job.hasLetter() ? 0 : settings.getDelayMs();
                     long dueMs =
                             Math.max(
-                                    DeliveryTime.ofRecord(content).dueMs(),
+                                    Math.max(
+                                            job.getDueTimeMs(),
+                                            DeliveryTime.ofRecord(content).dueMs()),
                                     delayMs == 0
                                             ? 0
                                             : content.record().getAppendTimeMs() + delayMs);

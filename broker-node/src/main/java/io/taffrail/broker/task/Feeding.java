@@ -323,7 +323,7 @@ final class Feeding {
                     || !(memory.hasRoomFor(record.heapBytes()) || stocked.isEmpty())) {
                 break;
             }
-            supply.add(record);
+            supply.add(supply.lane.skips.delayed(record));
             stocked.add(supply);
             kept++;
         }

@@ -79,7 +79,15 @@ public final class Jobs {
         if (epoch.isPresent() ? lane.skips.has(offset, epoch.getAsInt()) : lane.skips.has(offset)) {
             return ended(lane, offset);
         }
-        return Job.in(offset < lane.limit() ? State.UNREAD : State.DEAD, lane.partition, offset);
+        long dueMs = epoch.isPresent() ? lane.skips.dueMs(offset, epoch.getAsInt()) : 0;
+        return new Job(
+                lane.partition,
+                offset,
+                offset < lane.limit() ? State.UNREAD : State.DEAD,
+                0,
+                dueMs > table.wallMs() ? dueMs : 0,
+                "",
+                "");
     }
 
     /** Returns the offset of a job's last dead letter, through all its redrives (Q26). */

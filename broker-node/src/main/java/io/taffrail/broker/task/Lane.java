@@ -198,6 +198,7 @@ final class Lane {
             List<TaskRecord> jobs =
                     found.records().stream()
                             .filter(record -> !skips.has(record.offset(), record.leaderEpoch()))
+                            .map(skips::delayed)
                             .toList();
             census = census.with(new Read.Records(jobs, found.next()), delayMs(settings));
             return true;

@@ -19,12 +19,14 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
  * Cursors of deleted queues, at which new queues with their names continue (Q11). Each stands at
  * the first unfinished job or dead letter, and has skips for the later ones that have ended. So a
- * successor reads the unfinished records again, under its own settings.
+ * successor reads the unfinished records again, under its own settings, and the skips also say
+ * which of them wait for a retry.
  */
 final class LeftCursors {
     /** Number of runs of ended jobs that a queue may leave. */
@@ -93,7 +95,8 @@ final class LeftCursors {
 
     /**
      * Returns what a lane of the queue's topic leaves. Its generation is NONE, to tell it from a
-     * live cursor without an entry, as of a creation that broke off, at which a successor would lose jobs.
+     * live cursor without an entry, as of a creation that broke off, at which a successor would
+     * lose jobs.
      */
     static Left jobsOf(String queue, Lane lane, QueueTable.Parts history) {
         RangeSet<Long> unfinished = unfinishedOf(lane);
@@ -125,6 +128,16 @@ final class LeftCursors {
                 lane.partition,
                 new Cursor(Grant.NONE, position, OptionalLong.empty(), Seen.NOTHING),
                 history);
+    }
+
+    /** Returns skips that keep a lane's delayed tasks waiting in a successor. */
+    static Map<Long, Skip> delaysOf(Lane lane, long wallMs) {
+        return lane.open.values().stream()
+                .filter(task -> task.dueMs > wallMs)
+                .collect(
+                        Collectors.toMap(
+                                task -> task.offset,
+                                task -> new Skip(task.leaderEpoch, 0, task.dueMs)));
     }
 
     static Left lettersOf(String queue, Lane lane) {

@@ -218,7 +218,7 @@ public final class Queues {
     }
 
     /** Deletes a queue without workers. Returns why not. */
-    public Optional<LogFailure> delete(String name, boolean validateOnly) {
+    public Optional<LogFailure> delete(String name, int featureLevel, boolean validateOnly) {
         if (!queues.containsKey(name)) {
             return Optional.of(unknown(name));
         }
@@ -236,7 +236,7 @@ public final class Queues {
                                     .formatted(name, LeftCursors.MAX_RUNS, name)));
         }
         if (!validateOnly) {
-            queues.remove(name).takeDeletion(pending).forEach(left::add);
+            queues.remove(name).takeDeletion(featureLevel, pending).forEach(left::add);
         }
         return Optional.empty();
     }

@@ -12,11 +12,15 @@ final class Scheduling {
         this.table = table;
     }
 
-    /** Returns whether the record at a lane's cursor belongs into its schedule. */
+    /**
+     * Returns whether the record at a lane's cursor belongs into its schedule. One that a deleted
+     * queue had postponed does not, because only a task passes its delay on to a successor (Q11).
+     */
     boolean isScheduled(Lane lane, TaskRecord record) {
         QueueSettings settings = table.settings();
         return record.dueMs() > table.wallMs()
                 && !lane.isOfDeadTopic()
+                && lane.skips.dueMs(record.offset(), record.leaderEpoch()) == 0
                 && record.dueMs() < Range.END_OF_TIME_MS
                 && !(settings.ordered() && record.keyHash() != 0)
                 && (settings.delayMs() == 0

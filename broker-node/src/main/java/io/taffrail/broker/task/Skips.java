@@ -16,7 +16,7 @@ import java.util.function.Function;
 /**
  * Records ahead of a lane's cursor that it must pass: an operator has ended them or made tasks of
  * them, a redrive had finished them before it was ended (Q21), or they were cancelled before a
- * replay (Q27).
+ * replay (Q27). A skip with a due time only delays its record (Q11), so {@link #has} ignores it.
  */
 final class Skips {
     /** Estimate of the heap of one. */
@@ -62,7 +62,19 @@ final class Skips {
     }
 
     private Optional<Map.Entry<Long, Skip>> at(long offset) {
-        return Optional.ofNullable(skips.floorEntry(offset)).filter(skip -> offset < endOf(skip));
+        return Optional.ofNullable(skips.floorEntry(offset))
+                .filter(skip -> offset < endOf(skip) && skip.getValue().dueMs() == 0);
+    }
+
+    /** Returns the time until which a deleted queue had postponed a record, or 0. */
+    long dueMs(long offset, int epoch) {
+        Skip skip = skips.isEmpty() ? null : skips.get(offset);
+        return skip != null && skip.appliesTo(epoch) ? skip.dueMs() : 0;
+    }
+
+    /** Returns a record as if it had asked for that time itself. */
+    TaskRecord delayed(TaskRecord record) {
+        return record.notBefore(dueMs(record.offset(), record.leaderEpoch()));
     }
 
     /** Returns the offset after the skip that covers {@code offset}. */

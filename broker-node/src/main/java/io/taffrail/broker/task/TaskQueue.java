@@ -10,6 +10,7 @@ import io.taffrail.broker.task.StoredTask.State;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -486,7 +487,7 @@ public final class TaskQueue {
      * Adds the records that delete this queue, and frees its memory. Returns what stays in the log
      * for a successor (Q11).
      */
-    List<LeftCursors.Left> takeDeletion(List<QueueRecord> records) {
+    List<LeftCursors.Left> takeDeletion(int featureLevel, List<QueueRecord> records) {
         endRedrive();
         table.links().forgetBelow(Long.MAX_VALUE);
         takeRecords(records);
@@ -501,6 +502,9 @@ public final class TaskQueue {
             } else {
                 LeftCursors.Left jobs =
                         LeftCursors.jobsOf(name, lane, table.endings().release(lane.partition));
+                if (featureLevel >= FeatureLevel.LEFT_DELAYS) {
+                    jobs.parts().skips.putAll(LeftCursors.delaysOf(lane, table.wallMs()));
+                }
                 left.add(jobs);
                 cursors.add(jobs.toRecord());
                 table.dropFrom(lane, 0);

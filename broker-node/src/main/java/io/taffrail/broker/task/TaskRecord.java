@@ -33,6 +33,13 @@ public record TaskRecord(
         return new LogPosition(offset + 1, OptionalInt.of(leaderEpoch));
     }
 
+    TaskRecord notBefore(long timeMs) {
+        return timeMs <= dueMs
+                ? this
+                : new TaskRecord(
+                        offset, leaderEpoch, keyHash, appendTimeMs, timeMs, defect, content);
+    }
+
     int bytes() {
         return content.bytes();
     }

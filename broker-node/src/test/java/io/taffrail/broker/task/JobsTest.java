@@ -8,6 +8,7 @@ import io.taffrail.broker.task.Job.Action;
 import io.taffrail.broker.task.Job.State;
 import io.taffrail.broker.task.QueueDriver.Client;
 import io.taffrail.model.LogPosition;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ class JobsTest {
     private static final long HOUR_MS = 3_600_000;
     private static final long KEY = 7;
     private static final Outcome DONE = new Outcome.Done();
+    private static final Outcome POSTPONED = new Outcome.Postpone("busy", OptionalLong.of(60_000));
 
     private QueueDriver driver = begin(false, 64 << 20);
 
@@ -228,7 +230,7 @@ class JobsTest {
         driver.append(0);
         take(Action.CANCEL, driver.topic, 301);
 
-        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(driver.delete()).isEmpty();
 
         QueueTable table = new QueueTable();
         Stream.concat(driver.log.stream(), driver.queues.takeRecords().stream())
@@ -314,7 +316,7 @@ class JobsTest {
         take(Action.REDRIVE, driver.deadTopic, 1);
         QueueSettings settings = driver.queue().settings();
 
-        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(driver.delete()).isEmpty();
         driver.log.addAll(driver.queues.takeRecords());
         driver.replaceCoordinator();
         assertThat(
@@ -336,7 +338,7 @@ class JobsTest {
 
     /** Deletes the queue, and creates an ordered one with its name under another coordinator. */
     private void createSuccessor(boolean continues) {
-        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(driver.delete()).isEmpty();
         driver.log.addAll(driver.queues.takeRecords());
         driver.replaceCoordinator();
         put(continues);
@@ -387,7 +389,7 @@ class JobsTest {
         worker.settle(DONE);
         worker.settle(worker.tasks.remove(1).id(), DONE);
         worker.die();
-        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(driver.delete()).isEmpty();
         List<QueueRecord> writes = new ArrayList<>(driver.queues.takeRecords());
         put(true);
         writes.addAll(driver.queues.takeRecords());
@@ -407,6 +409,66 @@ class JobsTest {
                     .as("after %d of %s", written, writes)
                     .containsExactlyInAnyOrder(1L, 3L);
         }
+    }
+
+    /** Appends jobs with these keys, and postpones the first for a minute. */
+    private void postponeFirst(long... keys) {
+        Client worker = driver.join(1);
+        driver.append(keys);
+        worker.settle(POSTPONED);
+        worker.die();
+    }
+
+    @Test
+    void aPostponedJobWaitsInEachSuccessorAndHoldsUpItsKey() {
+        postponeFirst(KEY, KEY, 0);
+        createSuccessor(true);
+        createSuccessor(true);
+        driver.failOver();
+        Client next = driver.join(5);
+        driver.failOver();
+        driver.pass(59_000);
+        assertThat(next.offsets()).containsExactly(2L);
+
+        driver.pass(1_000);
+
+        assertThat(next.offsets()).containsExactly(2L, 0L);
+    }
+
+    @Test
+    void aSuccessorThatHasReadAPostponedJobPassesItsDelayOn() {
+        postponeFirst(0);
+        createSuccessor(true);
+        driver.join(1).die();
+        createSuccessor(true);
+        Client next = driver.join(1);
+        assertThat(next.offsets()).isEmpty();
+
+        driver.pass(60_000);
+
+        assertThat(next.offsets()).containsExactly(0L);
+    }
+
+    @Test
+    void aPostponedJobCanBeCancelledBeforeASuccessorReadsIt() {
+        postponeFirst(0, 0);
+        createSuccessor(true);
+
+        assertThat(take(Action.CANCEL, driver.topic, 0)).isEmpty();
+        Client next = driver.join(5);
+        driver.pass(60_000);
+
+        assertThat(next.offsets()).containsExactly(1L);
+    }
+
+    @Test
+    void noDelayIsLeftWhileAnOlderNodeMightTakeItForAnEndedJob() {
+        driver.featureLevel = FeatureLevel.LEFT_DELAYS - 1;
+        postponeFirst(0);
+
+        createSuccessor(true);
+
+        assertThat(driver.join(5).offsets()).containsExactly(0L);
     }
 
     @Test
@@ -513,7 +575,7 @@ class JobsTest {
     void aRestoredTopicHasWhatADeletedQueueLeft() {
         driver.append(0, 0);
         take(Action.CANCEL, driver.topic, 0);
-        assertThat(driver.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(driver.delete()).isEmpty();
         QueueTable point = new QueueTable();
         Stream.concat(driver.log.stream(), driver.queues.takeRecords().stream())
                 .forEach(point::apply);

@@ -34,7 +34,7 @@ class QueueCountsTest {
 
     /** Deletes the queue, and lets a new coordinator read the log. */
     private void delete() {
-        assertThat(mail.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(mail.delete()).isEmpty();
         mail.log.addAll(mail.queues.takeRecords());
         QueueTable table = new QueueTable();
         mail.log.forEach(table::apply);

@@ -7,6 +7,7 @@ import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.task.Delivery.Dealt;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -81,6 +82,7 @@ final class QueueDriver {
     boolean areLeadersDown;
     boolean reportsCommits;
     long clockBehindMs;
+    int featureLevel = FeatureLevel.LEFT_DELAYS;
     final List<Read> readsOfTasks = new ArrayList<>();
     private final List<Read> reads = new ArrayList<>();
     private final Map<Read, Long> waitEnds = new HashMap<>();
@@ -112,6 +114,10 @@ final class QueueDriver {
 
     TaskQueue queue() {
         return queues.find(QUEUE).orElseThrow();
+    }
+
+    Optional<LogFailure> delete() {
+        return queues.delete(QUEUE, featureLevel, false);
     }
 
     Moment now() {

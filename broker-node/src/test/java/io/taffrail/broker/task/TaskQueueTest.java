@@ -469,10 +469,9 @@ class TaskQueueTest {
     void aDeletionThatBrokeOffIsFinishedByTheNextCoordinator() {
         Client worker = mail.join(1);
         mail.append(0);
-        assertThat(mail.queues.delete(QueueDriver.QUEUE, false).map(LogFailure::error))
-                .contains(LogError.GROUP_NOT_EMPTY);
+        assertThat(mail.delete().map(LogFailure::error)).contains(LogError.GROUP_NOT_EMPTY);
         worker.die();
-        assertThat(mail.queues.delete(QueueDriver.QUEUE, false)).isEmpty();
+        assertThat(mail.delete()).isEmpty();
         assertThat(mail.memory.usedBytes()).isZero();
 
         List<QueueRecord> deletion = mail.queues.takeRecords();
@@ -484,7 +483,8 @@ class TaskQueueTest {
             Queues next = Queues.begin(table, new Grant(1, 0), mail.memory, mail.now());
             assertThat(next.all()).isEmpty();
             assertThat(next.takeRecords())
-                    .containsExactlyInAnyOrderElementsOf(deletion.subList(written, deletion.size()));
+                    .containsExactlyInAnyOrderElementsOf(
+                            deletion.subList(written, deletion.size()));
         }
     }
 

@@ -134,6 +134,9 @@ public final class FeatureLevel {
     /** Level at which the setting {@code timestamp} of a topic can change. */
     public static final int TIMESTAMP_CHANGES = 6;
 
+    /** Level at which a deleted queue leaves the delays of its retries to a successor (Q11). */
+    public static final int LEFT_DELAYS = 6;
+
     private FeatureLevel() {}
 
     /** Returns the level from which a topic may have a setting. */

@@ -18,6 +18,7 @@ import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.client.Admin;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
+import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TransactionSettings;
@@ -130,6 +131,29 @@ class JobsIT {
 
     private static String value(Task task) {
         return task.getRecord().getValue().toStringUtf8();
+    }
+
+    @Test
+    void aSuccessorShowsTheDelayOfARetryBeforeItHasAWorker() throws Exception {
+        TaskName job = send(record("mail"));
+        client.work(
+                name,
+                _ -> {
+                    client.close();
+                    throw new RetryLaterException(Duration.ofHours(1));
+                },
+                1);
+        client = TaffrailClient.connect(process.api().toString());
+        admin = client.admin();
+        TaskDescription before = describe(job);
+
+        queue("delete", "--yes").requireDone();
+        await(admin.createQueue(name, QueueSettings.of(name), StartFrom.earliest()));
+
+        assertThat(describe(job))
+                .returns(TaskState.DELAYED, TaskDescription::state)
+                .returns(before.due(), TaskDescription::due);
+        assertThat(await(admin.listTasks(name, Set.of(TaskState.DELAYED), 5))).hasSize(1);
     }
 
     @Test
