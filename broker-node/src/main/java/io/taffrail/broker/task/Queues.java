@@ -61,7 +61,8 @@ public final class Queues {
             String name, Optional<TaskQueue> queue, QueueTable.Stored stored, Moment now) {
         stored.cursors.forEach((partition, cursor) ->
                 queue.ifPresentOrElse(
-                        found -> found.restore(partition, cursor, stored.of(partition), now),
+                        found ->
+                                found.lanes().restore(partition, cursor, stored.of(partition), now),
                         () -> left.restore(name, partition, cursor, stored.of(partition))));
         stored.parts.forEach((partition, parts) -> {
             if (!stored.cursors.containsKey(partition)) {
@@ -137,31 +138,40 @@ public final class Queues {
                 (continues ? left.take(name, partition, false) : Optional.<Left>empty())
                         .ifPresentOrElse(
                                 inherited::add,
-                                () -> queue.start(partition, start, OptionalLong.empty(), new QueueTable.Parts())));
+                                () ->
+                                        queue.lanes()
+                                                .start(
+                                                        partition,
+                                                        start,
+                                                        OptionalLong.empty(),
+                                                        new QueueTable.Parts())));
         deadEnds.forEach((partition, end) -> {
             Optional<Left> former = left.take(name, partition, true);
             LogPosition start =
                     former.map(Left::position).filter(at -> at.offset() < end.offset()).orElse(end);
-            queue.start(
-                    partition,
-                    start,
-                    OptionalLong.of(start.offset()),
-                    former.map(Left::parts).orElseGet(QueueTable.Parts::new));
+            queue.lanes()
+                    .start(
+                            partition,
+                            start,
+                            OptionalLong.of(start.offset()),
+                            former.map(Left::parts).orElseGet(QueueTable.Parts::new));
         });
         left.removeIf(former ->
                 former.queue().equals(name)
                         || (former.hasLetters() && deadEnds.containsKey(former.partition())));
-        queue.takeRecords(
-                pending); // first, because a partition without a cursor begins at offset 0
+        queue.writes()
+                .takeRecords(
+                        pending); // first, because a partition without a cursor begins at offset 0
         pending.add(new QueueRecord.OfQueue(name, Optional.of(entry)));
         // Left cursors are replaced after the entry, so that a write which breaks off keeps them.
         for (Left former : inherited) {
             LogPosition start = starts.get(former.partition());
-            queue.start(
-                    former.partition(),
-                    former.position().offset() > start.offset() ? former.position() : start,
-                    OptionalLong.empty(),
-                    former.parts());
+            queue.lanes()
+                    .start(
+                            former.partition(),
+                            former.position().offset() > start.offset() ? former.position() : start,
+                            OptionalLong.empty(),
+                            former.parts());
         }
         queues.put(name, queue);
     }
@@ -228,7 +238,7 @@ public final class Queues {
                             LogError.GROUP_NOT_EMPTY,
                             "queue " + name + " has workers: stop them first"));
         }
-        if (queues.get(name).isTooScattered()) {
+        if (queues.get(name).writes().isTooScattered()) {
             return Optional.of(
                     LogFailure.of(
                             LogError.INVALID_CONFIG,
@@ -236,7 +246,7 @@ public final class Queues {
                                     .formatted(name, LeftCursors.MAX_RUNS, name)));
         }
         if (!validateOnly) {
-            queues.remove(name).takeDeletion(featureLevel, pending).forEach(left::add);
+            queues.remove(name).writes().takeDeletion(featureLevel, pending).forEach(left::add);
         }
         return Optional.empty();
     }
@@ -267,7 +277,7 @@ public final class Queues {
     public List<QueueRecord> takeRecords() {
         List<QueueRecord> records = new ArrayList<>(pending);
         pending.clear();
-        queues.values().forEach(queue -> queue.takeRecords(records));
+        queues.values().forEach(queue -> queue.writes().takeRecords(records));
         return records;
     }
 

@@ -4,37 +4,20 @@ package io.taffrail.broker.task;
 import io.taffrail.broker.group.Hold;
 import io.taffrail.broker.group.Moment;
 import io.taffrail.broker.group.PartitionId;
-import io.taffrail.broker.task.QueueRecord.Cursor;
-import io.taffrail.broker.task.QueueRecord.Seen;
 import io.taffrail.broker.task.StoredTask.State;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
-import io.taffrail.model.cluster.FeatureLevel;
-import java.util.ArrayList;
-import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
-import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Work queue at its coordinator. After events, its owner calls {@link #deal}, {@link #takeReads}
- * and {@link #takeDeadLetters}.
+ * Work queue at its coordinator, which passes each event to the part that decides about it. After
+ * events, its owner calls {@link #deal}, {@link #takeReads} and {@link #takeDeadLetters}.
  */
 public final class TaskQueue {
-    /** Size of the dead letters that are appended at a time. */
-    private static final long BURIED_BYTES = 1 << 20;
-
-    private static final long BURY_AGAIN_MS = 1_000;
-
     private final String name;
     private final Grants grants;
     private final QueueMemory.Accounts memory;
@@ -46,20 +29,9 @@ public final class TaskQueue {
     private final Dealing dealing;
     private final Settlements settlements;
     private final Jobs jobs;
-    private final List<Lane> removed = new ArrayList<>();
-    private QueueRecord.Entry stored;
-    private int burials; // in flight
-    private Optional<BurialFailure> burialFailure = Optional.empty();
-
-    /** Last refusal of a dead letter. It counts for as long as its task is open. */
-    private record BurialFailure(Task task, LogFailure why) {
-        boolean lasts() {
-            return task.lane.open.get(task.offset) == task;
-        }
-    }
-
-    /** New partitions that wait for memory, with the limits of their cursors. */
-    private final Map<PartitionId, OptionalLong> unstarted = new LinkedHashMap<>();
+    private final Burials burials;
+    private final Lanes lanes;
+    private final QueueWrites writes;
 
     TaskQueue(
             String name,
@@ -70,7 +42,6 @@ public final class TaskQueue {
         this.name = name;
         this.grants = grants;
         this.memory = memory;
-        this.stored = entry;
         this.workers = new Workers(memory);
         this.table = new TaskTable(entry, memory, workers, now.wallMs());
         this.scheduling = new Scheduling(table);
@@ -81,65 +52,22 @@ public final class TaskQueue {
                         table, scheduling, workers, feeding, grants, inherited, memory.records());
         this.settlements = new Settlements(table, workers, grants);
         this.jobs = new Jobs(table, workers, feeding, inherited);
+        this.burials = new Burials(table);
+        this.lanes = new Lanes(table, feeding, inherited, grants, memory);
+        this.writes = new QueueWrites(name, entry, table, lanes, memory);
     }
 
-    /** Takes a partition from the log. Tasks that do not count there are deleted (Q1, Q13). */
-    void restore(PartitionId partition, Cursor cursor, QueueTable.Parts parts, Moment now) {
-        table.endings().restore(partition, cursor.limit().isPresent(), parts);
-        table.links().restore(partition, parts.links);
-        Lane lane = add(new Lane(partition, cursor, true, memory.tasks()));
-        lane.skips.restore(parts.skips);
-        SortedMap<Long, Runnable> steps = new TreeMap<>();
-        parts.pages.forEach((number, page) -> {
-            for (StoredTask task : page.tasks()) {
-                if (!page.generation().equals(cursor.generation())
-                        || (task.offset() >= lane.offset()
-                                && !lane.skips.has(task.offset(), task.leaderEpoch()))
-                        || steps.putIfAbsent(
-                                        task.offset(),
-                                        () -> table.restore(lane, number, task, now.ms()))
-                                != null) {
-                    lane.pages.markChanged(number);
-                }
-            }
-        });
-        steps.values().forEach(Runnable::run);
-        lane.schedule.restore(
-                parts,
-                cursor.generation(),
-                mark -> mark.offset() >= lane.offset() || steps.containsKey(mark.offset()));
-        inherited.restore(lane, now.ms());
-        // Stored data: format 4 kept no history of endings, so it begins here (Q25).
-        table.endings().begin(lane);
+    Lanes lanes() {
+        return lanes;
+    }
+
+    QueueWrites writes() {
+        return writes;
     }
 
     /** Calls {@link Totals#uncount}. */
     void uncount(QueueRecord.Entry before, boolean isOfDeadTopic) {
         table.totals().uncount(before, isOfDeadTopic);
-    }
-
-    /** Adds a partition, with the skips and endings that the log has from a deleted queue. */
-    void start(
-            PartitionId partition,
-            LogPosition position,
-            OptionalLong limit,
-            QueueTable.Parts left) {
-        Lane lane =
-                add(
-                        new Lane(
-                                partition,
-                                new Cursor(grants.next(), position, limit, Seen.NOTHING),
-                                false,
-                                memory.tasks()));
-        lane.skips.restore(left.skips);
-        table.endings().restore(partition, limit.isPresent(), left);
-        table.endings().begin(lane);
-    }
-
-    private Lane add(Lane lane) {
-        table.add(lane);
-        feeding.begin(lane);
-        return lane;
     }
 
     // Workers
@@ -192,7 +120,7 @@ public final class TaskQueue {
     /** Ends leases and attempts whose time is over. Must be called several times a second. */
     public void tick(Moment now) {
         table.at(now.wallMs());
-        startNewPartitions();
+        lanes.startNewPartitions();
         boolean hadWorkers = hasWorkers();
         settlements.expire(now.ms());
         if (hadWorkers && !hasWorkers()) {
@@ -264,40 +192,19 @@ public final class TaskQueue {
         }
     }
 
-    /**
-     * Returns the next dead letters, once all earlier ones have had their {@link #onBuried} or
-     * {@link #onUnburied}.
-     */
+    /** Calls {@link Burials#takeDeadLetters}. */
     public List<DeadLetter> takeDeadLetters() {
-        List<DeadLetter> letters = burials == 0 ? table.takeDeadLetters(BURIED_BYTES) : List.of();
-        burials += letters.size();
-        return letters;
+        return burials.takeDeadLetters();
     }
 
-    /** Finishes a task whose dead letter is committed at an offset (Q10). */
+    /** Calls {@link Burials#onBuried}. */
     public void onBuried(TaskId id, long letterOffset) {
-        endBurial(id)
-                .ifPresent(task -> {
-                    table.links().put(id.partition(), id.offset(), letterOffset);
-                    table.onBuried(task);
-                });
+        burials.onBuried(id, letterOffset);
     }
 
-    /** Tries again later to store the dead letter of a task. */
+    /** Calls {@link Burials#onUnburied}. */
     public void onUnburied(TaskId id, LogFailure why) {
-        endBurial(id).ifPresent(task -> buryAgain(task, why));
-    }
-
-    private Optional<Task> endBurial(TaskId id) {
-        burials--;
-        return Optional.ofNullable(table.lanes().get(id.partition()))
-                .map(lane -> lane.open.get(id.offset()))
-                .filter(task -> task.state == State.DYING && task.inTransit);
-    }
-
-    private void buryAgain(Task task, LogFailure why) {
-        burialFailure = Optional.of(new BurialFailure(task, why));
-        table.buryAgain(task, BURY_AGAIN_MS);
+        burials.onUnburied(id, why);
     }
 
     // Operators and topics
@@ -354,17 +261,9 @@ public final class TaskQueue {
                 });
     }
 
-    /** Forgets the open tasks of a partition, and continues at {@code position} (Q13). */
+    /** Calls {@link Lanes#reset}. */
     public void reset(PartitionId partition, LogPosition position) {
-        Optional.ofNullable(table.lanes().get(partition))
-                .ifPresent(lane -> {
-                    inherited.beforeReset(lane);
-                    table.beforeReset(lane, position);
-                    table.dropFrom(lane, 0);
-                    lane.rewind(grants.next(), position);
-                    table.markChanged(lane);
-                    feeding.begin(lane);
-                });
+        lanes.reset(partition, position);
     }
 
     /** Returns the plan for repeating the jobs of a partition from a position on. */
@@ -372,70 +271,17 @@ public final class TaskQueue {
         return new Replay(table, inherited, feeding, jobs, table.lanes().get(partition), position);
     }
 
-    /** Lets the dead letters that a redrive has not finished wait for another one. */
+    /** Calls {@link Lanes#endRedrive}. */
     public void endRedrive() {
-        for (QueueFigures.Partition each : partitions()) {
-            if (each.cursor().limit().isPresent()
-                    && (each.open() > 0
-                            || each.unfinishedOffset() < each.cursor().limit().getAsLong())) {
-                Lane lane = table.lanes().get(each.id());
-                NavigableMap<Long, Integer> unfinished = new TreeMap<>();
-                lane.open
-                        .headMap(lane.offset())
-                        .forEach((offset, task) -> unfinished.put(offset, task.leaderEpoch));
-                reset(each.id(), new LogPosition(each.unfinishedOffset(), OptionalInt.empty()));
-                if (!unfinished.isEmpty()) {
-                    lane.skips.addAllBut(unfinished, each.cursor().position());
-                }
-            }
-        }
+        lanes.endRedrive();
     }
 
-    /**
-     * Takes the present partitions of the two topics. New ones are read from their start, as soon
-     * as there is memory for them.
-     *
-     * @param isDeleted whether the controllers have confirmed that another one is deleted (G10)
-     */
+    /** Calls {@link Lanes#follow}. */
     public void follow(
             List<PartitionId> ofTopic,
             List<PartitionId> ofDeadTopic,
             Predicate<PartitionId> isDeleted) {
-        Set<PartitionId> present = new HashSet<>(ofTopic);
-        present.addAll(ofDeadTopic);
-        for (Lane lane : List.copyOf(table.lanes().values())) {
-            if (!present.contains(lane.partition) && isDeleted.test(lane.partition)) {
-                table.totals().countDeleted(lane, lane.seen().endOffset().orElse(0));
-                table.expire(lane, 0, Long.MAX_VALUE);
-                remove(lane);
-            }
-        }
-        unstarted.clear();
-        ofTopic.forEach(partition -> unstarted.put(partition, OptionalLong.empty()));
-        ofDeadTopic.forEach(partition -> unstarted.put(partition, OptionalLong.of(0)));
-        unstarted.keySet().removeIf(partition -> table.lanes().containsKey(partition));
-        startNewPartitions();
-    }
-
-    private void startNewPartitions() {
-        while (!unstarted.isEmpty() && memory.tasks().hasRoomFor(Lane.BYTES)) {
-            PartitionId partition = unstarted.keySet().iterator().next();
-            start(
-                    partition,
-                    new LogPosition(0, OptionalInt.empty()),
-                    unstarted.remove(partition),
-                    new QueueTable.Parts());
-        }
-    }
-
-    private void remove(Lane lane) {
-        if (lane.takesLetters()) {
-            table.links().forgetBelow(Long.MAX_VALUE);
-        }
-        table.links().forget(lane.partition);
-        feeding.end(lane);
-        table.remove(lane);
-        removed.add(lane);
+        lanes.follow(ofTopic, ofDeadTopic, isDeleted);
     }
 
     /**
@@ -457,82 +303,7 @@ public final class TaskQueue {
 
     /** Returns the state. Takes time in proportion to the open tasks. */
     public QueueFigures figures() {
-        return new Tally(table, workers, feeding)
-                .figures(
-                        !unstarted.isEmpty(),
-                        burialFailure.filter(BurialFailure::lasts).map(BurialFailure::why));
-    }
-
-    // The log
-
-    /** Adds the records of all changes. The totals are first, so that no task ends uncounted. */
-    void takeRecords(List<QueueRecord> records) {
-        if (!table.entry().equals(stored)) {
-            stored = table.entry();
-            records.add(new QueueRecord.OfQueue(name, Optional.of(stored)));
-        }
-        for (Lane lane : removed) {
-            lane.takeDeletion(name, records);
-            table.endings().takeDeletion(name, lane.partition, records);
-        }
-        removed.clear();
-        table.endings().takeRecords(name, records);
-        table.links().takeRecords(name, records);
-        List<Lane> changed = table.takeChanged();
-        changed.forEach(lane -> lane.takeCancellation(name, records));
-        changed.forEach(lane -> lane.takeRecords(name, records));
-    }
-
-    /**
-     * Adds the records that delete this queue, and frees its memory. Returns what stays in the log
-     * for a successor (Q11).
-     */
-    List<LeftCursors.Left> takeDeletion(int featureLevel, List<QueueRecord> records) {
-        endRedrive();
-        table.links().forgetBelow(Long.MAX_VALUE);
-        takeRecords(records);
-        List<LeftCursors.Left> left = new ArrayList<>();
-        List<QueueRecord> cursors = new ArrayList<>();
-        List<QueueRecord> rest = new ArrayList<>();
-        for (Lane lane : table.lanes().values()) {
-            if (lane.isOfDeadTopic()) {
-                table.dropFrom(lane, 0);
-                table.endings().takeDeletion(name, lane.partition, rest);
-                left.add(LeftCursors.lettersOf(name, lane));
-            } else {
-                LeftCursors.Left jobs =
-                        LeftCursors.jobsOf(name, lane, table.endings().release(lane.partition));
-                if (featureLevel >= FeatureLevel.LEFT_DELAYS) {
-                    jobs.parts().skips.putAll(LeftCursors.delaysOf(lane, table.wallMs()));
-                }
-                left.add(jobs);
-                cursors.add(jobs.toRecord());
-                table.dropFrom(lane, 0);
-                lane.skips.takeFirst(name, lane.partition, records); // no skip outlasts its task
-                jobs.writeSkips(records); // they mean nothing below a live cursor
-                List<QueueRecord> deletion = new ArrayList<>();
-                lane.takeDeletion(name, deletion);
-                deletion.stream().filter(record -> !jobs.keeps(record)).forEach(rest::add);
-            }
-        }
-        // A queue can go on from a left cursor, but a successor cannot from a live one.
-        records.addAll(cursors);
-        records.add(new QueueRecord.OfQueue(name, Optional.empty()));
-        records.addAll(rest);
-        close();
-        return left;
-    }
-
-    /** Returns whether a deletion would leave too many runs of ended jobs for a successor. */
-    boolean isTooScattered() {
-        long room = LeftCursors.MAX_RUNS;
-        for (Lane lane : table.lanes().values()) {
-            room -= lane.isOfDeadTopic() ? 0 : LeftCursors.unfinishedOf(lane).asRanges().size();
-            if (room < 0) {
-                return true;
-            }
-        }
-        return false;
+        return new Tally(table, workers, feeding).figures(lanes.awaitsMemory(), burials.failure());
     }
 
     boolean isInUse() {
