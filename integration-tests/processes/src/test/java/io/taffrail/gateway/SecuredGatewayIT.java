@@ -4,6 +4,7 @@ package io.taffrail.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.taffrail.client.Credentials;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.access.AccessChange;
@@ -14,12 +15,14 @@ import io.taffrail.node.Taffrail;
 import io.taffrail.node.security.SecuredNode;
 import io.taffrail.testsupport.FreePorts;
 import io.taffrail.workload.Deadline;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -445,11 +448,7 @@ class SecuredGatewayIT {
 
     @Test
     void aRequestThatWaitsForAQuotaIsDroppedIfItsProducerHasLeft() throws Exception {
-        node.createTopics("paced");
-        node.allow("token:paced admin topic:paced");
-        String password = node.addUser("paced");
-        Quota quota = new Quota(NamePattern.parse("token:paced"), 10_000, 0, 0);
-        node.admin().alterAccess(AccessChange.set(quota)).join();
+        String password = addThrottledUser("paced", 10_000);
         var large = Requests.batch(Requests.record("k", "v".repeat(20_000)));
         var small = Requests.batch(Requests.record("k", "v"));
         try (Wire staying = new Wire(MESH)) {
@@ -472,8 +471,71 @@ class SecuredGatewayIT {
 
             assertThat(last.findValue("base_offset").asLong()).isEqualTo(2);
         } finally {
-            node.admin().alterAccess(AccessChange.set(Quota.none(quota.principal()))).join();
+            setQuota("paced", 0);
         }
+    }
+
+    /** KafkaJS keeps its connection when it sends a request again, and so may a proxy. */
+    @Test
+    void aWriteIsNotStoredIfItsTimeoutHasPassedDuringThePausesOfAQuota() throws Exception {
+        String password = addThrottledUser("late", 10_000);
+        var write =
+                Requests.produce(
+                        "late", 0, -1, Requests.batch(Requests.record("k", "v".repeat(5_000))));
+        write.put("timeout_ms", 1_500);
+        try (Wire late = new Wire(MESH);
+                Wire next = new Wire(MESH)) {
+            for (Wire each : List.of(late, next)) {
+                assertThat(RequestWalkTests.signIn(each, "late", password)).isEqualTo(Errors.NONE);
+            }
+            // No single pause is as long as the timeout.
+            for (int i = 0; i < 12; i++) {
+                late.send(ApiKeys.PRODUCE, 9, write);
+            }
+            List<JsonNode> answers = new ArrayList<>();
+
+            assertThatThrownBy(
+                            () -> {
+                                while (answers.size() < 12) {
+                                    answers.add(Requests.done(late.receive(ApiKeys.PRODUCE, 9)));
+                                }
+                            })
+                    .isInstanceOf(EOFException.class);
+            assertThat(Requests.offset(next, "late", 0, Requests.LATEST)).isEqualTo(answers.size());
+        } finally {
+            setQuota("late", 0);
+        }
+    }
+
+    @Test
+    void aProducerThatAlwaysHasWritesInFlightKeepsItsConnectionUnderAQuota() throws Exception {
+        KafkaClients busy = inNode().withUser("PLAIN", "busy", addThrottledUser("busy", 100_000));
+        try (var producer =
+                busy.producer("enable.idempotence", false, "request.timeout.ms", 4_000)) {
+            for (int i = 0; i < 70; i++) {
+                var _ = producer.send(new ProducerRecord<>("busy", 0, null, "v".repeat(10_000)));
+            }
+            producer.flush();
+
+            assertThat(KafkaClients.metric(producer, "produce-throttle-time-max")).isPositive();
+            assertThat(KafkaClients.metric(producer, "record-retry-total")).isZero();
+            assertThat(KafkaClients.metric(producer, "record-error-total")).isZero();
+        } finally {
+            setQuota("busy", 0);
+        }
+    }
+
+    /** Returns the password of a new user, who has a topic of its name. */
+    private static String addThrottledUser(String name, int bytesPerSecond) throws Exception {
+        node.createTopics(name);
+        node.allow("token:%s admin topic:%1$s".formatted(name));
+        setQuota(name, bytesPerSecond);
+        return node.addUser(name);
+    }
+
+    private static void setQuota(String user, int bytesPerSecond) {
+        Quota quota = new Quota(NamePattern.parse("token:" + user), bytesPerSecond, 0, 0);
+        node.admin().alterAccess(AccessChange.set(quota)).join();
     }
 
     @Nested

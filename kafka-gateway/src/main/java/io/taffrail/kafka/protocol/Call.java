@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import com.google.common.math.IntMath;
 import com.google.common.util.concurrent.RateLimiter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -15,6 +16,7 @@ import io.taffrail.kafka.server.BadClientException;
 import io.taffrail.kafka.server.Conversation;
 import io.taffrail.model.PlainText;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -45,6 +47,13 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     private static final Logger LOG = LoggerFactory.getLogger(Call.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(5);
 
+    /**
+     * Extra throttle time while writes wait, so that the client adds none before all are answered.
+     * Otherwise its backlog would never end, and look older than its timeout (A6). It is below a
+     * quota's burst, so the client loses no throughput.
+     */
+    private static final int BACKLOG_MS = 500;
+
     final Session session;
     private final ApiKeys key;
     private final short version;
@@ -54,6 +63,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     private ApiMessage response; // null until it is known
     private boolean isSilent;
     private boolean hasShortResponse;
+    private Optional<Duration> repeatedAfter = Optional.empty();
     private boolean isLast;
     private boolean isBareToken;
     private boolean finished;
@@ -152,6 +162,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         if (parsed.request() instanceof ProduceRequestData produce) {
             isSilent = produce.acks() == 0;
             hasShortResponse = !isSilent && ProduceHandler.hasShortResponse(produce);
+            repeatedAfter = ProduceHandler.repeatedAfter(produce);
         }
         return parsed.work();
     }
@@ -214,6 +225,11 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     @Override
     public boolean hasShortResponse() {
         return hasShortResponse;
+    }
+
+    @Override
+    public Optional<Duration> repeatedAfter() {
+        return repeatedAfter;
     }
 
     boolean isBareToken() {
@@ -294,10 +310,11 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     }
 
     @Override
-    public Optional<ByteBuf> encode() {
+    public Optional<ByteBuf> encode(boolean hasBacklog) {
         pauseMs = ThrottleTimes.applyTo(key) ? caller().pace().waitMs() : 0;
         if (pauseMs > 0) {
-            ThrottleTimes.set(response, key, version, pauseMs);
+            int extraMs = hasBacklog && repeatedAfter.isPresent() ? BACKLOG_MS : 0;
+            ThrottleTimes.set(response, key, version, IntMath.saturatedAdd(pauseMs, extraMs));
         }
         session.hasProduced |= isPipelined();
         if (isSilent || isBareToken) {

@@ -15,8 +15,10 @@ import io.taffrail.model.PlainText;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.WriterIds;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -45,6 +47,9 @@ final class ProduceHandler {
 
     private static final int TEXT_CHARACTERS = 300;
 
+    /** Position of that field in a batch of Kafka's format 2. */
+    private static final int PRODUCER_ID_POSITION = 43;
+
     private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(1);
 
@@ -59,6 +64,27 @@ final class ProduceHandler {
             bytes += 8 + 3L * topic.name().length() + 40L * topic.partitionData().size();
         }
         return bytes < 1 << 16;
+    }
+
+    /** Returns the timeout of a request whose repetition the cluster would not recognise. */
+    static Optional<Duration> repeatedAfter(ProduceRequestData request) {
+        if (request.acks() == 0 || request.timeoutMs() <= 0) {
+            return Optional.empty();
+        }
+        for (TopicProduceData topic : request.topicData()) {
+            for (PartitionProduceData data : topic.partitionData()) {
+                if (data.records() instanceof MemoryRecords sent && lacksProducerId(sent)) {
+                    return Optional.of(Duration.ofMillis(request.timeoutMs()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Reads the bytes itself, because Kafka's parser throws at a batch that is damaged. */
+    private static boolean lacksProducerId(MemoryRecords records) {
+        return records.sizeInBytes() >= PRODUCER_ID_POSITION + Long.BYTES
+                && records.buffer().slice().getLong(PRODUCER_ID_POSITION) < 0;
     }
 
     private static void shortenTexts(ProduceResponseData response) {

@@ -76,6 +76,13 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private final CompletableFuture<Void> done = new CompletableFuture<>();
     private Future<?> pause; // null unless the client's quota is spent
     private boolean hasPaused; // since the last write began
+
+    /**
+     * Time since which a pause has held requests back, until all are answered. Those that wait in
+     * the socket cannot be seen, so each of them may be this old.
+     */
+    private OptionalLong backlogSinceNanos = OptionalLong.empty();
+
     private boolean draining;
     private boolean ended;
     private long lastRequestNanos = System.nanoTime();
@@ -116,10 +123,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof Conversation.Dismissal dismissal && !draining && !ended) {
-            log(new BadClientException(dismissal.why()));
-            drain();
-            var _ = channel.eventLoop().schedule(this::abort, DISMISSAL_S, TimeUnit.SECONDS);
+            dismiss(dismissal.why());
         }
+    }
+
+    private void dismiss(String why) {
+        log(new BadClientException(why));
+        draining = true;
+        drain();
+        var _ = channel.eventLoop().schedule(this::abort, DISMISSAL_S, TimeUnit.SECONDS);
     }
 
     /** Returns how many bytes the request that is being read still lacks. */
@@ -221,6 +233,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
             next.exchange = conversation.parse(next.frame.flip());
             next.frame = null;
         }
+        // An error for this write alone would let later ones overtake it (A6).
+        if (hasPaused && !draining && mayBeRepeated(next.exchange)) {
+            dismiss(
+                    "its writes have waited for the user's quota until their timeout, and are not stored. Set enable.idempotence=true, send less at once, or raise the quota");
+        }
         if (draining && !next.exchange.isSilent()) {
             release(next);
             next = null;
@@ -248,6 +265,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
         return true;
     }
 
+    /** Returns whether less than a tenth of a write's timeout may be left for storing it. */
+    private boolean mayBeRepeated(Conversation.Exchange write) {
+        long nowNanos = System.nanoTime();
+        long waitedNanos = nowNanos - backlogSinceNanos.orElse(nowNanos);
+        return write.repeatedAfter()
+                .filter(timeout -> waitedNanos > timeout.toNanos() / 10 * 9)
+                .isPresent();
+    }
+
     /** Moves received bytes to a buffer. Returns whether it is full. */
     private boolean fill(ByteBuffer target) {
         while (target.hasRemaining() && !received.isEmpty()) {
@@ -267,8 +293,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
      * be read.
      */
     private boolean admit() {
+        if (pause != null && !draining) {
+            backlogSinceNanos = OptionalLong.of(backlogSinceNanos.orElseGet(System::nanoTime));
+            return false;
+        }
         if (awaitsMemory
-                || (pause != null && !draining)
                 || inProgress.size() >= MAX_IN_PROGRESS
                 || (!inProgress.isEmpty()
                         && inProgress.element().exchange.isPipelined()
@@ -321,13 +350,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void sendAnswers() {
+        boolean hasBacklog = next != null || size.position() > 0;
+        if (!hasBacklog) {
+            backlogSinceNanos = OptionalLong.empty();
+        }
         for (Request request : inProgress) {
             if (request.response == null) {
                 break;
             }
             if (request.sendingSinceNanos.isEmpty()) {
                 request.sendingSinceNanos = OptionalLong.of(System.nanoTime());
-                ByteBuf frame = request.response.encode().orElse(Unpooled.EMPTY_BUFFER);
+                ByteBuf frame = request.response.encode(hasBacklog).orElse(Unpooled.EMPTY_BUFFER);
                 var _ =
                         channel.write(request.check == null ? frame : request.check.restOf(frame))
                                 .addListener(

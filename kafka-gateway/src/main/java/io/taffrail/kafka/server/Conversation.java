@@ -3,6 +3,7 @@ package io.taffrail.kafka.server;
 
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -26,6 +27,12 @@ public interface Conversation {
         /** Returns whether it is a write whose response will have less than 64 KiB. */
         boolean hasShortResponse();
 
+        /**
+         * Returns the time after which the client may send it again, if it is a write that would
+         * then be stored twice.
+         */
+        Optional<Duration> repeatedAfter();
+
         /** Carries it out. Completes on any thread. */
         CompletableFuture<Response> start();
 
@@ -37,8 +44,12 @@ public interface Conversation {
 
     /** Result of a request. */
     interface Response {
-        /** Returns the frame with its size, or empty if the client expects none. */
-        Optional<ByteBuf> encode();
+        /**
+         * Returns the frame with its size, or empty if the client expects none.
+         *
+         * @param hasBacklog whether a further request has begun to arrive
+         */
+        Optional<ByteBuf> encode(boolean hasBacklog);
 
         /** Returns the time after {@link #encode} in which the connection reads no request. */
         int pauseMs();

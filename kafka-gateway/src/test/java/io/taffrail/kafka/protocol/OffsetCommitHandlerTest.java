@@ -98,7 +98,7 @@ class OffsetCommitHandlerTest {
         Conversation.Response response =
                 session(requiresSasl).parse(commit()).start().get(30, TimeUnit.SECONDS);
 
-        ByteBuf frame = response.encode().orElseThrow().skipBytes(Integer.BYTES);
+        ByteBuf frame = response.encode(false).orElseThrow().skipBytes(Integer.BYTES);
         AbstractResponse answer = AbstractResponse.parseResponse(frame.nioBuffer(), HEADER);
         frame.release();
         assertThat(answer.errorCounts()).containsOnlyKeys(Errors.COORDINATOR_LOAD_IN_PROGRESS);

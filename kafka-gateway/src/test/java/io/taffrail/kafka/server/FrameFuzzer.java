@@ -9,6 +9,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.testseed.Mutations;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -107,6 +108,11 @@ public final class FrameFuzzer {
         }
 
         @Override
+        public Optional<Duration> repeatedAfter() {
+            return Optional.empty();
+        }
+
+        @Override
         public boolean isSilent() {
             return false;
         }
@@ -122,7 +128,7 @@ public final class FrameFuzzer {
         }
 
         @Override
-        public Optional<ByteBuf> encode() {
+        public Optional<ByteBuf> encode(boolean hasBacklog) {
             return Optional.of(Unpooled.wrappedBuffer(frame));
         }
 
