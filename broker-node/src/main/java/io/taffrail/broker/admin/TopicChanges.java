@@ -11,11 +11,14 @@ import io.taffrail.api.v1.CreatePartitionsResponse;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
 import io.taffrail.api.v1.PartitionDescription;
+import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.security.CallRights;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.Rights;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
@@ -70,15 +73,16 @@ final class TopicChanges {
                         .build();
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
+        Rights rights = CallRights.current().rights().get();
         CompletableFuture<CreateTopicResponse> created =
-                createNew(request.toBuilder().clearExistOk().build());
+                createNew(request.toBuilder().clearExistOk().build(), rights);
         return request.getExistOk()
-                ? created.exceptionallyCompose(thrown -> compareIfExists(request, thrown))
+                ? created.exceptionallyCompose(thrown -> compareIfExists(request, rights, thrown))
                 : created;
     }
 
     private CompletableFuture<CreateTopicResponse> compareIfExists(
-            CreateTopicRequest request, Throwable thrown) {
+            CreateTopicRequest request, Rights rights, Throwable thrown) {
         if (StatusTranslator.fromException(Futures.causeOf(thrown))
                 .filter(why -> why.error() == LogError.TOPIC_EXISTS)
                 .isEmpty()) {
@@ -93,15 +97,17 @@ final class TopicChanges {
                                                     LogFailure.of(
                                                             LogError.LEADER_UNKNOWN,
                                                             "the topic has just changed, or no controller answers")));
-                    return ExistingTopic.compare(
-                            request,
+                    TopicDescription whole =
                             descriptions
                                     .description(present.topic(), present.partitions().size())
-                                    .build());
+                                    .build();
+                    return ExistingTopic.compare(
+                            request, TopicQueries.withVisibleSettings(whole, rights));
                 });
     }
 
-    private CompletableFuture<CreateTopicResponse> createNew(CreateTopicRequest request) {
+    private CompletableFuture<CreateTopicResponse> createNew(
+            CreateTopicRequest request, Rights rights) {
         return administerWithStore(
                         TopicDefaults.isTiered(request.getConfigsMap()),
                         request.getValidateOnly(),
@@ -111,12 +117,14 @@ final class TopicChanges {
                                                 request.toBuilder().setValidateOnly(validateOnly)))
                 .thenApply(result -> {
                     TopicEntry topic = result.topic().orElseThrow();
+                    TopicDescription whole =
+                            descriptions
+                                    .description(topic, result.partitions().size())
+                                    .setTierId(result.tierId())
+                                    .addAllPartitions(describe(result.partitions()))
+                                    .build();
                     return CreateTopicResponse.newBuilder()
-                            .setTopic(
-                                    descriptions
-                                            .description(topic, result.partitions().size())
-                                            .setTierId(result.tierId())
-                                            .addAllPartitions(describe(result.partitions())))
+                            .setTopic(TopicQueries.withVisibleSettings(whole, rights))
                             .build();
                 });
     }

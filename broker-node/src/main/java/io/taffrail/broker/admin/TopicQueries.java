@@ -138,16 +138,20 @@ final class TopicQueries {
         if (request.getOnlySettings()) {
             shown.clearNextPageToken().getTopicBuilder().clearPartitions();
         }
-        if (!rights.allows(
-                Permission.onTopic(Operation.DESCRIBE, all.getTopic().getTopic()).forSettings())) {
-            shown.getTopicBuilder()
-                    .clearConfigs()
-                    .addAllConfigs(
-                            all.getTopic().getConfigsList().stream()
-                                    .filter(entry -> NEEDED_TO_WRITE.contains(entry.getName()))
-                                    .toList());
+        return shown.setTopic(withVisibleSettings(shown.getTopic(), rights)).build();
+    }
+
+    static TopicDescription withVisibleSettings(TopicDescription topic, Rights rights) {
+        if (rights.allows(Permission.onTopic(Operation.DESCRIBE, topic.getTopic()).forSettings())) {
+            return topic;
         }
-        return shown.build();
+        return topic.toBuilder()
+                .clearConfigs()
+                .addAllConfigs(
+                        topic.getConfigsList().stream()
+                                .filter(entry -> NEEDED_TO_WRITE.contains(entry.getName()))
+                                .toList())
+                .build();
     }
 
     /** Refuses an id alike whether its topic is hidden or missing, and without the name. */

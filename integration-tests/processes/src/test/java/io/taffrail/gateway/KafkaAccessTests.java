@@ -4,6 +4,8 @@ package io.taffrail.gateway;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import io.taffrail.node.security.SecuredNode;
@@ -16,6 +18,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.clients.admin.UserScramCredentialDeletion;
@@ -32,6 +35,7 @@ import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.LogDirNotFoundException;
+import org.apache.kafka.common.errors.TopicAuthorizationException;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -169,6 +173,40 @@ abstract class KafkaAccessTests {
                                     .value())
                     .isEqualTo("604800000");
         }
+    }
+
+    @Test
+    void aNewTopicsSettingsAreShownOnlyWithDescribeConfigs() throws Exception {
+        ResourcePattern made =
+                new ResourcePattern(ResourceType.TOPIC, "made-", PatternType.PREFIXED);
+        ResourcePattern shown =
+                new ResourcePattern(ResourceType.TOPIC, "made-shown", PatternType.LITERAL);
+        admin.createAcls(
+                        List.of(
+                                allow("maker", AclOperation.CREATE, made),
+                                allow("maker", AclOperation.DESCRIBE_CONFIGS, shown)))
+                .all()
+                .get();
+
+        try (Admin maker =
+                clients.withPassword(SecuredGatewayIT.text(node.token("maker"))).admin()) {
+            var created =
+                    maker.createTopics(
+                            Stream.of("made-shown", "made-hidden")
+                                    .map(name -> new NewTopic(name, 1, (short) 1))
+                                    .toList());
+
+            created.all().get();
+            assertThat(created.config("made-shown").get().get("retention.ms")).isNotNull();
+            assertThatThrownBy(created.config("made-hidden")::get)
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+        }
+        var direct = AdminServiceGrpc.newBlockingStub(node.channel(node.token("maker")));
+        var wish = CreateTopicRequest.newBuilder().setTopic("made-direct");
+        assertThat(direct.createTopic(wish.build()).getTopic().getConfigsList())
+                .noneMatch(entry -> entry.getName().equals("retention.ms"));
+        wish.setExistOk(true).putConfigs("retention.ms", "60000");
+        assertThat(direct.createTopic(wish.build()).getWarning()).doesNotContain("604800000");
     }
 
     @Test

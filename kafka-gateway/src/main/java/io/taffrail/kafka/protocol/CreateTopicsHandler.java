@@ -6,10 +6,14 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsResponse;
+import io.taffrail.kafka.cluster.Access;
 import io.taffrail.kafka.cluster.Failures;
 import io.taffrail.kafka.cluster.Topics;
 import io.taffrail.kafka.coordinator.Peers;
 import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.Rights;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,7 +54,9 @@ final class CreateTopicsHandler {
                                         CreatableTopic::name,
                                         LinkedHashMap::new,
                                         Collectors.toList()));
-        return Topics.leaders(call.caller(), List.of())
+        // These come first, so that no failure follows the creation.
+        CompletableFuture<Rights> rights = Access.rights(call.caller());
+        return rights.thenCompose(_ -> Topics.leaders(call.caller(), List.of()))
                 .thenCompose(cluster ->
                         call.each(
                                 byName.values(),
@@ -61,9 +67,27 @@ final class CreateTopicsHandler {
                                                                 KafkaErrors.heeded(
                                                                         result.errorCode(),
                                                                         request.timeoutMs())))))
-                .thenApply(results ->
-                        new CreateTopicsResponseData()
-                                .setTopics(new CreatableTopicResultCollection(results)));
+                .thenCombine(rights, CreateTopicsHandler::response);
+    }
+
+    private static CreateTopicsResponseData response(
+            List<CreatableTopicResult> results, Rights rights) {
+        return new CreateTopicsResponseData()
+                .setTopics(
+                        new CreatableTopicResultCollection(
+                                results.stream().map(each -> shown(each, rights)).toList()));
+    }
+
+    /** Without DescribeConfigs, Kafka also hides the numbers of partitions and replicas. */
+    private static CreatableTopicResult shown(CreatableTopicResult result, Rights rights) {
+        return result.errorCode() != Errors.NONE.code()
+                        || rights.allows(
+                                Permission.onTopic(Operation.DESCRIBE, result.name()).forSettings())
+                ? result
+                : result.setConfigs(List.of())
+                        .setNumPartitions(-1)
+                        .setReplicationFactor((short) -1)
+                        .setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     }
 
     private static CompletableFuture<CreatableTopicResult> createOnce(
