@@ -31,6 +31,7 @@ import io.taffrail.model.access.User;
 import io.taffrail.model.access.UserChange;
 import io.taffrail.model.access.Verifier;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.MetadataImage;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.List;
@@ -60,13 +61,13 @@ final class AccessMethods {
     }
 
     CompletableFuture<AlterAccessResponse> alter(AlterAccessRequest request) {
-        AccessChange change =
-                valid("request", () -> withExactAcls(checked(AccessTranslator.toModel(request))));
+        AccessChange change = valid("request", () -> checked(AccessTranslator.toModel(request)));
         InvalidArgument.unlessWithin(1, change.size(), MAX_ITEMS, "request");
         Duration patience = CallDeadline.remaining(AT_MOST);
         return confirmRights(CallRights.current(), change.permissions(), patience)
                 .thenCompose(allowed ->
-                        controller.administer(wish(change, request.getValidateOnly()), patience))
+                        controller.administer(
+                                wish(withExactAcls(change), request.getValidateOnly()), patience))
                 .thenApply(done ->
                         AlterAccessResponse.newBuilder()
                                 .setChanged(done.getChangesCount() > 0)
@@ -99,12 +100,29 @@ final class AccessMethods {
                 });
     }
 
-    /** A node of version 1.1 would not know that an ACL is exact, so that waits for the level. */
+    /**
+     * Marks the added ACLs as exact (A4). A node of version 1.1 would not know that mark, and allow
+     * more than Kafka does. So below the level, only stored ACLs may be added again.
+     */
     private AccessChange withExactAcls(AccessChange change) {
-        boolean isExact = view.image().featureLevel() >= FeatureLevel.EXACT_ACLS;
+        MetadataImage image = view.image();
+        boolean isExact = image.featureLevel() >= FeatureLevel.EXACT_ACLS;
+        if (!isExact && !change.addedAcls().stream().allMatch(acl -> isStored(acl, image))) {
+            NoMetadata.refuse(image);
+            throw StatusTranslator.toException(
+                    LogFailure.of(
+                                    LogError.FEATURE_LEVEL_TOO_LOW,
+                                    "a new ACL of Kafka needs feature level %d: upgrade all nodes, then run 'taffrail cluster finalize'. Until then, use 'taffrail acl add'"
+                                            .formatted(FeatureLevel.EXACT_ACLS))
+                            .with("required", FeatureLevel.EXACT_ACLS));
+        }
         return change.withAcls(
                 change.addedAcls().stream().map(acl -> acl.withExact(isExact)).toList(),
                 change.removedAcls());
+    }
+
+    private static boolean isStored(KafkaAcl acl, MetadataImage image) {
+        return image.access().acls(acl.principal().text(), "").contains(acl.withExact(false));
     }
 
     private AccessChange checked(AccessChange change) {

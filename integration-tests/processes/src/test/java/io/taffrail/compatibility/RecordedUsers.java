@@ -14,6 +14,7 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.admin.UserDescription;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.KafkaAcl;
 import io.taffrail.model.access.NamePattern;
@@ -137,13 +138,25 @@ final class RecordedUsers {
                         AdminServiceGrpc.newBlockingStub(channel)
                                 .describeAccess(withAcls)
                                 .getKafkaAclsList())
-                .containsExactly(
-                        AccessTranslator.toProto(
-                                new KafkaAcl(
-                                        User.principalOf(OF_KAFKA),
-                                        "TOPIC",
-                                        NamePattern.parse(ReleasedData.PLAIN),
-                                        "DESCRIBE_CONFIGS")));
+                .containsExactly(AccessTranslator.toProto(acl("DESCRIBE_CONFIGS")));
+    }
+
+    private static KafkaAcl acl(String operation) {
+        return new KafkaAcl(
+                User.principalOf(OF_KAFKA),
+                "TOPIC",
+                NamePattern.parse(ReleasedData.PLAIN),
+                operation);
+    }
+
+    /**
+     * Checks that a tool can repeat the stored ACL before the upgrade is finalized, but add none.
+     */
+    static void addAcls(Admin admin) {
+        await(admin.alterAccess(AccessChange.ofAcls(List.of(acl("DESCRIBE_CONFIGS")), List.of())));
+        AccessChange further = AccessChange.ofAcls(List.of(acl("ALTER")), List.of());
+        assertThatThrownBy(() -> await(admin.alterAccess(further)))
+                .hasMessageContaining("taffrail cluster finalize");
     }
 
     /** Checks that each user gets in with its password and no other, and has its rule. */

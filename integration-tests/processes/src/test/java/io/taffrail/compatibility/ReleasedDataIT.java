@@ -204,6 +204,7 @@ class ReleasedDataIT {
             if (release.hasUsersAndBackups()) {
                 RecordedUsers.check(node.admin(), node.channel(node.administrator()));
                 RecordedUsers.signIn(node, folder);
+                RecordedUsers.addAcls(node.admin());
             }
             finalizeUpgrade(node.admin(), release);
             assertThat(GroupsAndRules.processOne(reader, "read-late")).isEqualTo(2);

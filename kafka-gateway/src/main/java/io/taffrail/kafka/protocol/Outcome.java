@@ -32,7 +32,7 @@ record Outcome(Errors error, String message) {
     static Outcome of(LogFailure failure) {
         Errors error =
                 switch (failure.error()) {
-                    case INVALID_ARGUMENT -> Errors.INVALID_REQUEST;
+                    case INVALID_ARGUMENT, FEATURE_LEVEL_TOO_LOW -> Errors.INVALID_REQUEST;
                     case TOO_MANY_RULES -> Errors.POLICY_VIOLATION;
                     default -> KafkaErrors.ofCluster(failure);
                 };
