@@ -12,6 +12,7 @@ import io.taffrail.api.internal.v1.TakePointRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DeleteTopicResponse;
 import io.taffrail.broker.TimeLimit;
+import io.taffrail.broker.backup.BackupPlan;
 import io.taffrail.broker.metadata.ActiveController;
 import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.model.Futures;
@@ -105,6 +106,10 @@ final class TopicDeletion {
 
     private CompletableFuture<DeleteTopicResponse> sendAfterPoint(
             DeleteTopicRequest request, TopicId topicId) {
+        if (BackupPlan.waitsForRestore(
+                view.image())) { // before the seal, so that retries stop no writes
+            throw refusal(request.getTopic(), BackupPlan.RESTORE_IN_PROGRESS);
+        }
         Executor inCall = Context.current().fixedContextExecutor(Runnable::run);
         return backups.sealing()
                 .during(
@@ -193,11 +198,13 @@ final class TopicDeletion {
     }
 
     /** The advice comes first, because long messages are shortened. */
-    private static StatusRuntimeException refusal(String topic, String why) {
+    private StatusRuntimeException refusal(String topic, String why) {
         LOG.warn("the topic {} is not deleted: {}", topic, why); // some clients show no message
         return StatusTranslator.toException(
                 LogFailure.of(
-                        LogError.INVALID_CONFIG,
+                        BackupPlan.waitsForRestore(view.image())
+                                ? LogError.OVERLOADED
+                                : LogError.INVALID_CONFIG,
                         "topic '%s' stays, because it has no new recovery point. Try again, or delete it without one: give --skip-backup, or set backup.enable=false. Cause: %s"
                                 .formatted(topic, why)));
     }

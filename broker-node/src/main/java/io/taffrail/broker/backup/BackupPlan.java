@@ -28,6 +28,9 @@ import java.util.function.LongUnaryOperator;
 
 /** Decisions about recovery points. Pure. Simulations override its methods to plant bugs. */
 public class BackupPlan {
+    public static final String RESTORE_IN_PROGRESS =
+            "a restore is in progress. Wait for it, or exclude its topics with backup.enable=false";
+
     private static final Duration HOLD = Duration.ofMillis(100);
     private static final int MAX_DOUBLINGS = 4;
 
@@ -255,5 +258,14 @@ public class BackupPlan {
      */
     public boolean isPast(BackupObjectName object, long oldestNumber) {
         return object.getAttempt() <= oldestNumber;
+    }
+
+    /** Returns whether no point can be taken until a restore has ended. */
+    public static boolean waitsForRestore(MetadataImage image) {
+        Backups backups = image.tiers().backups();
+        return backups.isCreating()
+                || backups.unfilled().keySet().stream()
+                        .flatMap(id -> image.topic(id).stream())
+                        .anyMatch(topic -> TopicDefaults.isBackedUp(topic.topic().configs()));
     }
 }

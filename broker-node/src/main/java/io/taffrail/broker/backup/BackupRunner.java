@@ -7,7 +7,6 @@ import io.taffrail.broker.tier.TierEnvironment;
 import io.taffrail.broker.tier.Trouble;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
-import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.model.tier.Backups;
 import java.time.Duration;
@@ -109,12 +108,8 @@ final class BackupRunner {
             return Optional.of(
                     "tier.store is not set, so the point would be lost with data.dir. Set it on all brokers to s3://bucket/prefix, or to a directory on another disk");
         }
-        if (backups.isCreating()
-                || backups.unfilled().keySet().stream()
-                        .flatMap(id -> image.topic(id).stream())
-                        .anyMatch(topic -> TopicDefaults.isBackedUp(topic.topic().configs()))) {
-            return Optional.of(
-                    "a restore is in progress. Wait for it, or exclude its topics with backup.enable=false");
+        if (BackupPlan.waitsForRestore(image)) {
+            return Optional.of(BackupPlan.RESTORE_IN_PROGRESS);
         }
         return hasContents(image) ? Optional.empty() : Optional.of("the cluster has no topics");
     }

@@ -288,6 +288,27 @@ final class UndeleteTest {
                 .isFalse();
     }
 
+    @Test
+    void aDeletionDuringTheRestoreOfAnotherTopicCanBeRetried() {
+        start(1, Map.of());
+        writeSome(10);
+        CreateTopicRequest create = CreateTopicRequest.newBuilder().setTopic("other").build();
+        BackupRun.ask(cluster, stub -> stub.createTopic(create), () -> exists("other"));
+        delete();
+        var _ = admin(cluster.clients().channelTo(1)).restoreCluster(RESTORE);
+        cluster.require("the restore has begun", () -> !backups().unfilled().isEmpty());
+        bucket.down(true);
+        DeleteTopicRequest other = DeleteTopicRequest.newBuilder().setTopic("other").build();
+
+        assertThat(call(channel -> admin(channel).deleteTopic(other)).refusal())
+                .contains("OVERLOADED", "a restore is in progress");
+
+        bucket.down(false);
+        cluster.require("the records are fetched", () -> backups().unfilled().isEmpty());
+        assertThat(answerTo(channel -> admin(channel).deleteTopic(other)).hasRecoveryPoint())
+                .isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void aDeletionWhoseSealsHaveLapsedLosesNoRecord(int called) {
