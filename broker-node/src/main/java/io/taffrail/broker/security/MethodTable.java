@@ -1,6 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.security;
 
+import static io.taffrail.broker.security.AuditedChanges.asCommit;
+import static io.taffrail.broker.security.AuditedChanges.fromOutside;
+import static io.taffrail.broker.security.AuditedChanges.unlessRenewal;
+import static io.taffrail.broker.security.RequestPermissions.both;
+import static io.taffrail.broker.security.RequestPermissions.each;
+import static io.taffrail.broker.security.RequestPermissions.group;
+import static io.taffrail.broker.security.RequestPermissions.member;
+import static io.taffrail.broker.security.RequestPermissions.positions;
+import static io.taffrail.broker.security.RequestPermissions.settings;
+import static io.taffrail.broker.security.RequestPermissions.topic;
+import static io.taffrail.broker.security.RequestPermissions.writers;
 import static io.taffrail.model.access.Operation.ADMIN;
 import static io.taffrail.model.access.Operation.ALTER;
 import static io.taffrail.model.access.Operation.CREATE;
@@ -32,29 +43,19 @@ import io.taffrail.api.internal.v1.StorageServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.api.v1.CommitRequest;
-import io.taffrail.api.v1.ConsumeOpen;
-import io.taffrail.api.v1.ConsumeRequest;
-import io.taffrail.api.v1.DescribeAccessRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
-import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OffsetQuery;
-import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.StagePositionsRequest;
 import io.taffrail.api.v1.StagedPartition;
-import io.taffrail.api.v1.TopicRecords;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
-import io.taffrail.api.v1.TransactionShare;
-import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
-import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.model.group.DeadTopics;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,7 @@ final class MethodTable {
     }
 
     private void groups() {
-        reads(GroupServiceGrpc.getConsumeMethod(), MethodTable::consume);
+        reads(GroupServiceGrpc.getConsumeMethod(), RequestPermissions::consume);
         add(
                 GroupServiceGrpc.getJoinMethod(),
                 (q, image) ->
@@ -147,35 +148,13 @@ final class MethodTable {
                                                 .map(GroupPosition::getTopic))));
     }
 
-    /** Returns a request that takes or returns a lease, without its members. */
-    private static Optional<Message> unlessRenewal(LeaseGroupRequest request) {
-        return request.getLease() == 0 || request.getRelease()
-                ? Optional.of(request.toBuilder().clearMembers().clearHandover().build())
-                : Optional.empty();
-    }
-
-    /**
-     * Returns the positions without a grant or a lease, which move a group as a reset does. Their
-     * metadata belongs to the application.
-     */
-    private static Optional<Message> fromOutside(CommitRequest commit) {
-        List<GroupPosition> outside =
-                commit.getPositionsList().stream()
-                        .filter(position -> position.getGrant() == 0)
-                        .map(position -> position.toBuilder().clearMetadata().build())
-                        .toList();
-        return outside.isEmpty() || commit.getLease() != 0
-                ? Optional.empty()
-                : Optional.of(commit.toBuilder().clearPositions().addAllPositions(outside).build());
-    }
-
     private void queues() {
         reads( // and its handler checks the queue's topic
                 QueueServiceGrpc.getWorkMethod(), (q, image) -> group(READ, q.getQueue()));
         query(QueueServiceGrpc.getSettleMethod(), q -> group(READ, q.getQueue()));
         add(
                 QueueServiceGrpc.getPutQueueMethod(),
-                MethodTable::putQueue,
+                RequestPermissions::putQueue,
                 Optional.of(q -> Optional.of((Message) q)),
                 Optional.empty());
         filtered(QueueServiceGrpc.getListQueuesMethod());
@@ -186,22 +165,6 @@ final class MethodTable {
         change(QueueServiceGrpc.getChangeTasksMethod(), q -> group(ALTER, q.getQueue()));
         change(QueueServiceGrpc.getControlQueueMethod(), q -> group(ALTER, q.getQueue()));
         change(QueueServiceGrpc.getDeleteQueueMethod(), q -> group(DELETE, q.getQueue()));
-    }
-
-    /**
-     * Returns the permissions for all that the broker does for a queue: it reads both topics, and
-     * writes one.
-     */
-    private static List<Permission> putQueue(PutQueueRequest request, MetadataImage image) {
-        String dead = DeadTopics.of(request.getQueue(), request.getSettings().getDeadTopic());
-        return Stream.of(
-                        group(ALTER, request.getQueue()),
-                        topic(READ, request.getSettings().getTopic()),
-                        topic(READ, dead),
-                        topic(WRITE, dead),
-                        image.topic(dead).isEmpty() ? topic(CREATE, dead) : List.<Permission>of())
-                .flatMap(List::stream)
-                .toList();
     }
 
     private void transactions() {
@@ -237,7 +200,7 @@ final class MethodTable {
                 q -> group(WRITE, q.getWriter().getGroupId()));
         add(
                 TransactionServiceGrpc.getTransactMethod(),
-                MethodTable::transact,
+                RequestPermissions::transact,
                 Optional.of(q -> fromOutside(asCommit((TransactRequest) q))),
                 Optional.of(Throttle.Rate.BYTES_IN));
         query(
@@ -255,23 +218,6 @@ final class MethodTable {
                         q.hasForce()
                                 ? List.of(Permission.onCluster(ADMIN))
                                 : writers(ALTER, q.getWriter().getGroupId()));
-    }
-
-    private static List<Permission> transact(TransactRequest request, MetadataImage image) {
-        Stream<String> written =
-                Stream.concat(
-                        request.getRecordsList().stream().map(TopicRecords::getTopic),
-                        request.getSharesList().stream().map(TransactionShare::getTopic));
-        return both(
-                group(READ, request.getWriter().getGroupId()),
-                both(each(WRITE, written), positions(request.getPositionsList(), image)));
-    }
-
-    private static CommitRequest asCommit(TransactRequest request) {
-        return CommitRequest.newBuilder()
-                .setGroupId(request.getWriter().getGroupId())
-                .addAllPositions(request.getPositionsList())
-                .build();
     }
 
     private void topics() {
@@ -307,7 +253,7 @@ final class MethodTable {
                                 q.getIncludeSettings()
                                         ? Permission.onCluster(ADMIN).forSettings()
                                         : Permission.onCluster(DESCRIBE)));
-        query(AdminServiceGrpc.getDescribeAccessMethod(), MethodTable::describeAccess);
+        query(AdminServiceGrpc.getDescribeAccessMethod(), RequestPermissions::describeAccess);
         Stream.of(
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         AdminServiceGrpc.getDescribeQuorumMethod(),
@@ -348,15 +294,6 @@ final class MethodTable {
                 Optional.empty());
     }
 
-    private static List<Permission> describeAccess(DescribeAccessRequest request) {
-        Permission describe = Permission.onCluster(DESCRIBE);
-        return switch (request.getOnly()) {
-            case ACCESS_LISTING_RULES, ACCESS_LISTING_USERS -> List.of(describe);
-            case ACCESS_LISTING_QUOTAS -> List.of(describe.forSettings());
-            default -> List.of(describe, describe.forSettings());
-        };
-    }
-
     private void others() {
         methodsOf(
                         HealthGrpc.getServiceDescriptor(),
@@ -382,85 +319,6 @@ final class MethodTable {
                         StorageServiceGrpc.getServiceDescriptor(),
                         ShareServiceGrpc.getServiceDescriptor())
                 .forEach(method -> entries.put(method.getFullMethodName(), nodesOnly));
-    }
-
-    // Permissions
-
-    private static List<Permission> topic(Operation operation, String name) {
-        return List.of(Permission.onTopic(operation, name));
-    }
-
-    private static List<Permission> group(Operation operation, String name) {
-        return List.of(Permission.onGroup(operation, name));
-    }
-
-    private static List<Permission> settings(Operation operation, String topic) {
-        return List.of(Permission.onTopic(operation, topic).forSettings());
-    }
-
-    private static List<Permission> writers(Operation operation, String group) {
-        return List.of(Permission.onGroup(operation, group).forTransactions());
-    }
-
-    private static List<Permission> each(Operation operation, Stream<String> topics) {
-        return topics.distinct().map(name -> Permission.onTopic(operation, name)).toList();
-    }
-
-    private static List<Permission> both(List<Permission> some, List<Permission> more) {
-        return Stream.concat(some.stream(), more.stream()).toList();
-    }
-
-    private static List<Permission> consume(ConsumeRequest request, MetadataImage image) {
-        List<GroupPosition> stored =
-                Stream.of(
-                                request.getCommitsList(),
-                                request.getReleasedList(),
-                                request.getSeekList())
-                        .flatMap(List::stream)
-                        .toList();
-        return both(
-                request.hasOpen() ? open(request.getOpen(), image) : List.of(),
-                positions(stored, image));
-    }
-
-    private static List<Permission> open(ConsumeOpen open, MetadataImage image) {
-        return open.hasReader()
-                ? topic(READ, open.getReader().getTopic())
-                : member(open.getMembership(), image);
-    }
-
-    private static List<Permission> member(Membership member, MetadataImage image) {
-        return both(
-                group(READ, member.getGroupId()),
-                both(
-                        each(READ, member.getTopicsList().stream()),
-                        positions(member.getOwnedList(), image)));
-    }
-
-    /**
-     * Returns the permissions for positions. Their ids count before their names, so one with the id
-     * of another topic needs that topic. It needs all topics before that, so that the refusal does
-     * not reveal the name.
-     */
-    private static List<Permission> positions(List<GroupPosition> positions, MetadataImage image) {
-        return each(READ, positions.stream().flatMap(position -> topicsOf(position, image)));
-    }
-
-    private static Stream<String> topicsOf(GroupPosition position, MetadataImage image) {
-        return nameOf(position.getTopicId(), image)
-                .filter(name -> !name.equals(position.getTopic()))
-                .map(other -> Stream.of("", other))
-                .orElseGet(() -> Stream.of(position.getTopic()));
-    }
-
-    private static Optional<String> nameOf(String topicId, MetadataImage image) {
-        try {
-            return topicId.isEmpty()
-                    ? Optional.empty()
-                    : image.topic(TopicId.parse(topicId)).map(topic -> topic.topic().name());
-        } catch (IllegalArgumentException e) {
-            return Optional.empty(); // the handler refuses the id
-        }
     }
 
     // Kinds of entries
