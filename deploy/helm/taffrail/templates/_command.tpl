@@ -13,7 +13,7 @@ app.kubernetes.io/component: {{ index . 1 }}
 {{- end }}
 
 {{/* Spec of a pod that runs commands. Takes a dict with root, the context; script, for sh; and optionally
-account; files, the name of a ConfigMap for /etc/taffrail; optionalFiles, that of a second one; early, if the pod may run before its volumes exist;
+account; files, the name of a ConfigMap for /etc/taffrail; optionalFiles, those of further ones; early, if the pod may run before its volumes exist;
 passwords, for those of the users in /etc/taffrail-users; and plaintext, if the nodes have no TLS yet. */}}
 {{- define "taffrail.commandPod" -}}
 {{- $root := .root -}}
@@ -62,7 +62,7 @@ volumes:
     projected:
       sources:
         - configMap: {name: {{ . }}, optional: {{ not (empty $.early) }}}
-        {{- with $.optionalFiles }}
+        {{- range $.optionalFiles }}
         - configMap: {name: {{ . }}, optional: true}
         {{- end }}
   {{- end }}

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -33,10 +34,14 @@ final class ApplyChartTest {
      * success, it stores what the later hook does.
      */
     private Helm.Outcome upgrade(String retention, String consent) throws IOException {
-        Manifest manifest =
+        return upgrade(
                 Manifest.parse(
-                        Helm.template(TLS, RETENTION + retention, "--set=applyConsent=" + consent));
-        store(manifest, "apply.yaml");
+                        Helm.template(TLS, RETENTION + retention, "--set=applyConsent=" + consent)),
+                "case $* in *--dry-run) echo change ;; cluster* | *--yes) ;; *) return 1 ;; esac");
+    }
+
+    private Helm.Outcome upgrade(Manifest manifest, String taffrail) throws IOException {
+        store(manifest, "");
         String script =
                 manifest.all(V1Job.class)
                         .get(0)
@@ -47,8 +52,7 @@ final class ApplyChartTest {
                         .get(0)
                         .getCommand()
                         .get(2);
-        String command =
-                "taffrail() { case $* in *--dry-run) echo change ;; cluster* | *--yes) ;; *) return 1 ;; esac; }\n";
+        String command = "taffrail() { " + taffrail + "; }\n";
         Helm.Outcome outcome =
                 Helm.run(
                         List.of(
@@ -58,17 +62,45 @@ final class ApplyChartTest {
                                         + script.replace("/tmp/", folder + "/")
                                                 .replace("/etc/taffrail", folder.toString())));
         if (outcome.exitCode() == 0) {
-            store(manifest, "used-consent");
+            store(manifest, "post-upgrade");
         }
         return outcome;
     }
 
-    private void store(Manifest manifest, String key) throws IOException {
+    /** Writes the files of the ConfigMaps that have a hook, or with "" of those that have none. */
+    private void store(Manifest manifest, String hook) throws IOException {
         for (V1ConfigMap each : manifest.all(V1ConfigMap.class)) {
-            if (each.getData().containsKey(key)) {
-                Files.writeString(folder.resolve(key), each.getData().get(key));
+            Map<String, String> annotations = each.getMetadata().getAnnotations();
+            String hooks = annotations == null ? "" : annotations.getOrDefault("helm.sh/hook", "");
+            if (List.of(hooks.split(",", -1)).contains(hook)) {
+                for (Map.Entry<String, String> file : each.getData().entrySet()) {
+                    Files.writeString(folder.resolve(file.getKey()), file.getValue());
+                }
             }
         }
+    }
+
+    private static Manifest billingWith(String secret) throws IOException {
+        return Manifest.parse(
+                Helm.template(TLS, "--set=users[0].name=billing,users[0].secret=" + secret));
+    }
+
+    @Test
+    void anUpgradeWithTheValuesOfARollbackRevivesNoPassword() throws IOException {
+        Manifest first = billingWith("own");
+        Manifest both = billingWith("own-2,users[0].oldSecret=own");
+        Manifest second = billingWith("own-2");
+        for (Manifest each : List.of(first, both, second)) {
+            assertThat(upgrade(each, "echo change").exitCode()).isZero();
+        }
+
+        for (Manifest earlier : List.of(both, first)) {
+            store(earlier, "post-rollback");
+            Helm.Outcome refused = upgrade(earlier, "echo change");
+            assertThat(refused.exitCode()).isEqualTo(2);
+            assertThat(refused.output()).contains("Secret own for user billing");
+        }
+        assertThat(upgrade(second, "echo change").exitCode()).isZero();
     }
 
     private static String wordOf(Helm.Outcome refused) {
