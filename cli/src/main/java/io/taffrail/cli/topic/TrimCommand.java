@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
+import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Connection;
 import io.taffrail.cli.Consent;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
+import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.DeletedRecords;
+import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.control.Reply;
 import io.taffrail.console.records.Losses;
+import io.taffrail.model.LogError;
+import io.taffrail.model.config.TopicDefaults;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -79,6 +87,21 @@ final class TrimCommand implements Callable<Integer> {
                             + " later is kept, and all records after it.")
     private TrimPoint before;
 
+    @Option(
+            names = "--skip-backup",
+            description =
+                    "Take no recovery point first, although backups are on. Records since the last one are then lost for good.")
+    private boolean skipBackup;
+
+    @Option(
+            names = "--timeout",
+            paramLabel = "SECONDS",
+            converter = Units.Timeout.class,
+            defaultValue = "10m",
+            description =
+                    "Wait at most this long for the recovery point. Default: ${DEFAULT-VALUE}.")
+    private int timeoutSeconds;
+
     TrimCommand(Streams streams, Connection connection) {
         this.streams = streams;
         this.connection = connection;
@@ -92,7 +115,11 @@ final class TrimCommand implements Callable<Integer> {
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
             Map<PartitionRef, OptionalLong> ends = before.find(admin, named(admin));
-            consent.require(streams, Losses.ofTrim(admin, name, ends), "Delete these records?");
+            List<String> losses = Losses.ofTrim(admin, name, ends);
+            consent.require(streams, losses, "Delete these records?");
+            if (!losses.isEmpty() && !skipBackup && isBackedUp(admin)) {
+                takePoint();
+            }
             Map<PartitionRef, Reply<DeletedRecords>> deleted =
                     TaffrailClient.await(admin.topics().deleteRecords(ends));
             show(deleted);
@@ -101,6 +128,37 @@ final class TrimCommand implements Callable<Integer> {
             streams.err().println(SPACE);
         }
         return ExitCode.OK;
+    }
+
+    private boolean isBackedUp(RemoteAdmin admin) {
+        Map<String, String> configs =
+                TaffrailClient.await(admin.describeTopic(name)).configs().stream()
+                        .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
+        try {
+            return TopicDefaults.isBackedUp(configs)
+                    && TaffrailClient.await(admin.backups().state(false)).newest().isPresent();
+        } catch (TaffrailException e) {
+            if (!e.is(LogError.ACCESS_DENIED)) {
+                throw e;
+            }
+            streams.err()
+                    .println("taking no recovery point, because you may not describe the cluster");
+            return false;
+        }
+    }
+
+    /** Names the way out before it waits, because the trim may be what frees a full disk. */
+    private void takePoint() throws CommandFailedException {
+        streams.err().println("taking a recovery point first, which --skip-backup leaves out");
+        try (TaffrailClient patient = connection.open(Duration.ofSeconds(timeoutSeconds))) {
+            RecoveryPoint point =
+                    TaffrailClient.await(
+                            RemoteAdmin.of(patient.admin()).backups().create(false, false));
+            streams.err().println("the recovery point of " + point.time() + " has the records");
+        } catch (TaffrailException e) {
+            throw CommandFailedException.withNote(
+                    e, "No record was deleted. Try again, or give --skip-backup");
+        }
     }
 
     private List<PartitionRef> named(Admin admin) {

@@ -288,6 +288,27 @@ class UndeleteIT {
     }
 
     @Test
+    void aTrimTakesAPointFirstUnlessItIsSkipped() throws IOException {
+        run("topic create cut", "backup now", "produce cut --message unsaved");
+        String trim = "topic trim cut --before latest --yes";
+
+        assertThat(run(trim)).contains("has the records");
+        assertThat(run(trim)).doesNotContain("recovery point");
+        run("cluster restore --yes --topic cut --as uncut");
+        assertThat(values("consume uncut")).containsExactly("unsaved");
+
+        run("produce cut --message next");
+        Path aside = Files.move(folder.resolve("store"), folder.resolve("unmounted"));
+        try {
+            assertThat(refusal(trim + " --timeout 2")).contains("No record was deleted");
+            assertThat(values("consume cut")).containsExactly("next");
+            assertThat(run(trim + " --skip-backup")).contains("starts at offset 2");
+        } finally {
+            Files.move(aside, folder.resolve("store"));
+        }
+    }
+
+    @Test
     void aCopyLeavesTheTopicAndItsGroupAlone() {
         run("topic create prices", "produce prices --message good", "backup now");
         run("produce prices --message bad");
