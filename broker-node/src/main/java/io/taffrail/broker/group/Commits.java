@@ -14,7 +14,7 @@ final class Commits {
     private Commits() {}
 
     static Reply commit(Draft draft, Event.Commit event) {
-        Optional<LogFailure> refusal = Coordinator.unusable(draft, event.groupId());
+        Optional<LogFailure> refusal = GroupRefusals.unusable(draft, event.groupId());
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }
@@ -96,7 +96,7 @@ final class Commits {
                                             progress.partition().partition())));
         }
         return claim.isEmpty() && !draft.exists(progress.partition())
-                ? Optional.of(Coordinator.unknown(progress.partition()))
+                ? Optional.of(GroupRefusals.unknown(progress.partition()))
                 : Optional.empty();
     }
 

@@ -77,10 +77,10 @@ public final class Coordinator {
         String groupId = event.groupId();
         if (draft.table().group(groupId).isEmpty()
                 && draft.table().writers().ofGroup(groupId).isEmpty()) {
-            return new Reply.Refused(unknown(groupId));
+            return new Reply.Refused(GroupRefusals.unknown(groupId));
         }
         if (draft.table().group(groupId).filter(group -> !group.isSupported()).isPresent()) {
-            return new Reply.Refused(wrongKind(groupId));
+            return new Reply.Refused(GroupRefusals.wrongKind(groupId));
         }
         Optional<LogFailure> leased = Leases.refusal(draft, groupId, LogError.GROUP_NOT_EMPTY);
         if (leased.isPresent()) {
@@ -99,36 +99,5 @@ public final class Coordinator {
             draft.delete(groupId);
         }
         return new Reply.Done();
-    }
-
-    static LogFailure unknown(String groupId) {
-        return LogFailure.of(LogError.UNKNOWN_GROUP, "group " + groupId + " does not exist");
-    }
-
-    /** Returns the failure for a partition that this broker does not know, perhaps not yet. */
-    static LogFailure unknown(PartitionId partition) {
-        return LogFailure.of(
-                LogError.UNKNOWN_TOPIC,
-                "topic %s has no partition %d"
-                        .formatted(partition.topicId(), partition.partition()));
-    }
-
-    /** Returns why a client can neither use nor create a group, if that is so. */
-    static Optional<LogFailure> unusable(Draft draft, String groupId) {
-        Optional<GroupEntry> group = draft.table().group(groupId);
-        if (group.isPresent()) {
-            return group.get().isSupported() ? Optional.empty() : Optional.of(wrongKind(groupId));
-        }
-        return groupId.chars().anyMatch(Character::isISOControl)
-                ? Optional.of(
-                        LogFailure.invalidArgument(
-                                "group_id", "must not contain control characters"))
-                : Optional.empty();
-    }
-
-    private static LogFailure wrongKind(String groupId) {
-        return LogFailure.of(
-                LogError.WRONG_GROUP_KIND,
-                "group %s is of a kind that this broker does not know".formatted(groupId));
     }
 }

@@ -15,10 +15,10 @@ final class Deletions {
     static Reply delete(Draft draft, Event.DeletePositions event) {
         String groupId = event.groupId();
         if (draft.table().group(groupId).isEmpty()) {
-            return new Reply.Refused(Coordinator.unknown(groupId));
+            return new Reply.Refused(GroupRefusals.unknown(groupId));
         }
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId).or(() -> refusal(draft, event));
+                GroupRefusals.unusable(draft, groupId).or(() -> refusal(draft, event));
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }

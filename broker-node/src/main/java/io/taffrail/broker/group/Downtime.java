@@ -34,7 +34,7 @@ public final class Downtime {
         for (String groupId : expiringGroups(table).toList()) {
             GroupEntry group = table.group(groupId).orElseThrow();
             if (group.idleSinceMs().isPresent()) {
-                long sinceMs = later.applyAsLong(Timeouts.usedMs(table, groupId));
+                long sinceMs = later.applyAsLong(Expiry.usedMs(table, groupId));
                 group = group.idleSince(OptionalLong.of(sinceMs));
             }
             SortedMap<String, Long> unread = new TreeMap<>(group.unreadSinceMs());

@@ -115,7 +115,7 @@ public final class Expiry {
                 continue;
             }
             if (group.get().idleSinceMs().isPresent()) {
-                all.add(new Overdue(groupId, Optional.empty(), Timeouts.usedMs(table, groupId)));
+                all.add(new Overdue(groupId, Optional.empty(), usedMs(table, groupId)));
             }
             group.get()
                     .unreadSinceMs()
@@ -207,5 +207,12 @@ public final class Expiry {
 
     private static long unusedMs(Draft draft, long usedMs) {
         return draft.now().soundWallMs().orElse(usedMs) - usedMs;
+    }
+
+    /** Returns the time from which the expiry of an idle group counts. */
+    static long usedMs(GroupTable table, String groupId) {
+        return table.claims(groupId).values().stream()
+                .mapToLong(claim -> claim.commitTimeMs().orElse(0))
+                .reduce(table.group(groupId).orElseThrow().idleSinceMs().orElseThrow(), Math::max);
     }
 }

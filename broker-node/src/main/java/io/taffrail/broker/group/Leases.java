@@ -14,7 +14,7 @@ final class Leases {
     private Leases() {}
 
     static Reply decide(Draft draft, Event.Lease event) {
-        Optional<LogFailure> refusal = Coordinator.unusable(draft, event.groupId());
+        Optional<LogFailure> refusal = GroupRefusals.unusable(draft, event.groupId());
         if (refusal.isPresent()) {
             return new Reply.Refused(refusal.get());
         }

@@ -26,7 +26,7 @@ final class Memberships {
         String groupId = event.groupId();
         Optional<GroupEntry> group = draft.table().group(groupId);
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId)
+                GroupRefusals.unusable(draft, groupId)
                         .or(() -> Leases.refusal(draft, groupId, LogError.WRONG_GROUP_KIND))
                         .or(() ->
                                 Tombstones.refusal(

@@ -96,7 +96,7 @@ final class PendingPositions {
                         - before.map(pending -> Sizes.ofPending(groupId, pending.positions()))
                                 .orElse(0L);
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId)
+                GroupRefusals.unusable(draft, groupId)
                         .or(() -> Leases.refusalOfChange(draft, groupId, event.lease()))
                         .or(() -> refusalOfMembers(draft, groupId))
                         .or(() -> refusalOfSize(positions))

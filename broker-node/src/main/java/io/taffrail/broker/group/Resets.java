@@ -21,7 +21,7 @@ final class Resets {
     static Reply reset(Draft draft, Event.Reset event) {
         String groupId = event.groupId();
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId)
+                GroupRefusals.unusable(draft, groupId)
                         .or(() -> Leases.refusal(draft, groupId, LogError.GROUP_NOT_EMPTY))
                         .or(() -> Growth.ofPositions(draft, groupId, event.positions().keySet()));
         if (refusal.isPresent()) {
@@ -30,7 +30,7 @@ final class Resets {
         Map<PartitionId, LogPosition> before = new TreeMap<>();
         for (PartitionId partition : event.positions().keySet()) {
             if (!draft.exists(partition)) {
-                return new Reply.Refused(Coordinator.unknown(partition));
+                return new Reply.Refused(GroupRefusals.unknown(partition));
             }
             draft.table()
                     .claim(groupId, partition)

@@ -85,11 +85,4 @@ final class Timeouts {
         }
         Expiry.noteUnread(draft, groupId);
     }
-
-    /** Returns the time from which the expiry of an idle group counts. */
-    static long usedMs(GroupTable table, String groupId) {
-        return table.claims(groupId).values().stream()
-                .mapToLong(claim -> claim.commitTimeMs().orElse(0))
-                .reduce(table.group(groupId).orElseThrow().idleSinceMs().orElseThrow(), Math::max);
-    }
 }

@@ -46,7 +46,7 @@ final class Topics {
                         .mapToLong(claim -> Sizes.ofClaim(claim.metadata()))
                         .sum();
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, groupId)
+                GroupRefusals.unusable(draft, groupId)
                         .or(() ->
                                 event.isEarlier()
                                         ? Leases.refusalOfChange(draft, groupId, 0)

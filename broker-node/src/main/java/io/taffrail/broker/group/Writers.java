@@ -42,7 +42,7 @@ final class Writers {
         WriterEntry plain = WriterEntry.opened(terms, draft.now().wallMs());
         WriterEntry opened = event.isStaged() ? plain.at(Stage.NEW, plain.usedTimeMs()) : plain;
         Optional<LogFailure> refusal =
-                Coordinator.unusable(draft, terms.groupId())
+                GroupRefusals.unusable(draft, terms.groupId())
                         .or(() -> WriterRoom.make(draft, opened));
 
         if (refusal.isPresent()) {
