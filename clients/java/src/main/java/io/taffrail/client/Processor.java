@@ -69,7 +69,7 @@ public final class Processor {
      * @throws IllegalStateException if the processor has started
      */
     public void startAt(StoredOffsets offsets) {
-        processing.startAt(Objects.requireNonNull(offsets, "offsets"));
+        processing.startAt(Objects.requireNonNull(offsets, "offsets")::find);
     }
 
     /** Processes one record at a time on the calling thread; see {@link #process(int, Handler)}. */
@@ -96,7 +96,8 @@ public final class Processor {
      */
     public void process(int concurrency, Handler handler) throws InterruptedException {
         Positive.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
-        processing.records(concurrency, Objects.requireNonNull(handler, "handler"), policy());
+        Objects.requireNonNull(handler, "handler");
+        processing.records(concurrency, one -> handler.handle(one.getFirst()), policy());
     }
 
     /**
@@ -113,7 +114,7 @@ public final class Processor {
         Positive.check("maxRecords", maxRecords, 1, Integer.MAX_VALUE);
         Positive.checkNotNegative("maxWait", maxWait);
         processing.batches(
-                maxRecords, maxWait, Objects.requireNonNull(handler, "handler"), policy());
+                maxRecords, maxWait, Objects.requireNonNull(handler, "handler")::handle, policy());
     }
 
     private FailurePolicy policy() {

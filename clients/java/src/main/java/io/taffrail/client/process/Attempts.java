@@ -2,7 +2,6 @@
 package io.taffrail.client.process;
 
 import io.taffrail.client.ConsumerRecord;
-import io.taffrail.client.Processor;
 import io.taffrail.client.connection.LogLimit;
 import java.time.Duration;
 import java.util.List;
@@ -16,7 +15,7 @@ import org.slf4j.LoggerFactory;
 final class Attempts implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("io.taffrail.client.Processor");
 
-    private final Processor.BatchHandler handler;
+    private final RecordListHandler handler;
     private final FailurePolicy policy;
     private final DeadLetterTopic deadLetters;
     private final Counters counters;
@@ -26,7 +25,7 @@ final class Attempts implements AutoCloseable {
     private volatile boolean interrupting;
 
     Attempts(
-            Processor.BatchHandler handler,
+            RecordListHandler handler,
             FailurePolicy policy,
             DeadLetterTopic deadLetters,
             Counters counters) {

@@ -3,7 +3,6 @@ package io.taffrail.client.process;
 
 import io.taffrail.client.AssignmentListener;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.client.Processor;
 import io.taffrail.client.RetryLaterException;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.HealthLog;
@@ -27,7 +26,7 @@ final class Ownership {
     private final ProcessorInput input;
     private final Schedule<?> schedule;
     private final AssignmentListener listener;
-    private final Processor.StoredOffsets offsets;
+    private final StoredOffsetSource offsets;
     private final FailurePolicy policy;
 
     // Grants by stage. A partition can be starting while its earlier grant is revoked or lost.
@@ -42,7 +41,7 @@ final class Ownership {
             ProcessorInput input,
             Schedule<?> schedule,
             AssignmentListener listener,
-            Processor.StoredOffsets offsets,
+            StoredOffsetSource offsets,
             FailurePolicy policy) {
         this.input = input;
         this.schedule = schedule;

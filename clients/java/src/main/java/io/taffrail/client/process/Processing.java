@@ -4,7 +4,6 @@ package io.taffrail.client.process;
 import io.taffrail.client.AssignmentListener;
 import io.taffrail.client.ConsumerStats;
 import io.taffrail.client.GroupConsumer;
-import io.taffrail.client.Processor;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.HealthLog;
@@ -29,7 +28,7 @@ public final class Processing {
     private final Counters counters = new Counters();
     private final AtomicBoolean stopped = new AtomicBoolean();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private volatile Processor.StoredOffsets offsets = assigned -> Map.of();
+    private volatile StoredOffsetSource offsets = assigned -> Map.of();
     private volatile Thread caller; // null before the start
     private boolean closed;
 
@@ -39,7 +38,7 @@ public final class Processing {
         this.listener = listener;
     }
 
-    public synchronized void startAt(Processor.StoredOffsets source) {
+    public synchronized void startAt(StoredOffsetSource source) {
         requireNew();
         offsets = source;
     }
@@ -53,17 +52,14 @@ public final class Processing {
         }
     }
 
-    public void records(int concurrency, Processor.Handler handler, FailurePolicy policy)
+    /** Runs the handler with lists of one record each. */
+    public void records(int concurrency, RecordListHandler handler, FailurePolicy policy)
             throws InterruptedException {
-        run(
-                new RecordSchedule(concurrency),
-                concurrency,
-                one -> handler.handle(one.get(0)),
-                policy);
+        run(new RecordSchedule(concurrency), concurrency, handler, policy);
     }
 
     public void batches(
-            int maxRecords, Duration maxWait, Processor.BatchHandler handler, FailurePolicy policy)
+            int maxRecords, Duration maxWait, RecordListHandler handler, FailurePolicy policy)
             throws InterruptedException {
         run(
                 new BatchSchedule(maxRecords, maxWait),
@@ -73,10 +69,7 @@ public final class Processing {
     }
 
     private <T extends Schedule.Task> void run(
-            Schedule<T> schedule,
-            int concurrency,
-            Processor.BatchHandler handler,
-            FailurePolicy policy)
+            Schedule<T> schedule, int concurrency, RecordListHandler handler, FailurePolicy policy)
             throws InterruptedException {
         synchronized (this) {
             requireNew();
