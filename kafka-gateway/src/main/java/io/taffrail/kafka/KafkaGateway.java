@@ -25,6 +25,7 @@ import io.taffrail.kafka.protocol.Services;
 import io.taffrail.kafka.protocol.Session;
 import io.taffrail.kafka.protocol.SignedInUsers;
 import io.taffrail.kafka.protocol.SilentProducers;
+import io.taffrail.kafka.protocol.SupportedKafkaApis;
 import io.taffrail.kafka.protocol.UnreadableBatches;
 import io.taffrail.kafka.server.Entrance;
 import io.taffrail.kafka.server.FailedSignIns;
@@ -264,6 +265,7 @@ public final class KafkaGateway implements AutoCloseable {
         SignedInUsers users = new SignedInUsers();
         services =
                 new Services(
+                        SupportedKafkaApis.ALL,
                         upstream.brokers,
                         upstream.channels,
                         upstream.authorization,
@@ -274,7 +276,7 @@ public final class KafkaGateway implements AutoCloseable {
                         new ProducerIds(),
                         silentProducers,
                         unreadable,
-                        new RequestMetrics(registry),
+                        new RequestMetrics(registry, SupportedKafkaApis.ALL),
                         memory,
                         createsTopics);
         if (peers instanceof Gateways gateways) {

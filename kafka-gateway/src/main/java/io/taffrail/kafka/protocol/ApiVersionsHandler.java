@@ -12,6 +12,11 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** ApiVersions: the requests and versions that the gateway supports. */
 final class ApiVersionsHandler {
+    /** Kafka whose requests are closest to ours. Consoles choose their requests by it. */
+    static final String KAFKA_VERSION = "3.7-IV4";
+
+    /** Level of the feature metadata.version for {@link #KAFKA_VERSION}. */
+    private static final short METADATA_LEVEL = 19;
 
     private static final short FIRST_VERSION_WITH_FEATURES = 3;
     private static final String FEATURE = "metadata.version";
@@ -21,9 +26,9 @@ final class ApiVersionsHandler {
     static CompletableFuture<ApiVersionsResponseData> answer(
             ApiVersionsRequestData request, Call call) {
         call.session.software = request.clientSoftwareName();
-        ApiVersionsResponseData response = supported();
+        ApiVersionsResponseData response = supported(call);
         if (call.version() >= FIRST_VERSION_WITH_FEATURES) {
-            short level = BrokerConfigs.METADATA_LEVEL;
+            short level = METADATA_LEVEL;
             response.supportedFeatures()
                     .add(
                             new SupportedFeatureKey()
@@ -42,14 +47,14 @@ final class ApiVersionsHandler {
     }
 
     /** Answers a version that is too new. The client asks again with one of the list. */
-    static CompletableFuture<ApiVersionsResponseData> refuse() {
+    static CompletableFuture<ApiVersionsResponseData> refuse(Call call) {
         return CompletableFuture.completedFuture(
-                supported().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+                supported(call).setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
     }
 
-    private static ApiVersionsResponseData supported() {
+    private static ApiVersionsResponseData supported(Call call) {
         ApiVersionsResponseData response = new ApiVersionsResponseData();
-        for (Api<?> api : Api.ALL) {
+        for (Api<?> api : call.session.services.apis()) {
             // librdkafka does not compress unless Produce begins at 0. Kafka claims that too
             // (KAFKA-18659).
             short first = api.key() == ApiKeys.PRODUCE ? 0 : api.key().oldestVersion();

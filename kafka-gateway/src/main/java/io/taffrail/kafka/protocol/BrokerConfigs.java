@@ -22,12 +22,6 @@ import java.util.concurrent.CompletableFuture;
  * recognise it.
  */
 final class BrokerConfigs {
-    /** Kafka whose requests are closest to ours. Consoles choose their requests by it. */
-    static final String VERSION = "3.7-IV4";
-
-    /** Level of the feature metadata.version for {@link #VERSION}. */
-    static final short METADATA_LEVEL = 19;
-
     private static final Map<String, String> NAMES =
             Map.ofEntries(
                     Map.entry("cleanup.policy", "log.cleanup.policy"),
@@ -74,7 +68,7 @@ final class BrokerConfigs {
         values.put("broker.id", brokerId);
         values.put("node.id", brokerId);
         values.put("delete.topic.enable", true);
-        values.put("inter.broker.protocol.version", VERSION);
+        values.put("inter.broker.protocol.version", ApiVersionsHandler.KAFKA_VERSION);
         if (cluster.hasDefaultTopic()) {
             values.put("num.partitions", cluster.getDefaultTopic().getPartitionCount());
             values.put(

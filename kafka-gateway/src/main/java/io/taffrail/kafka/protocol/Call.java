@@ -120,7 +120,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
     private static Call read(Session session, ByteBuffer frame) {
         short id = frame.getShort(0);
         short version = frame.getShort(Short.BYTES);
-        Optional<Api<?>> api = Api.withId(id).filter(known -> known.supports(version));
+        Optional<Api<?>> api = session.services.api(id).filter(known -> known.supports(version));
         if (api.isEmpty()
                 && id == ApiKeys.API_VERSIONS.id) { // a newer client reads this answer as version 0
             return new Call(
@@ -129,7 +129,7 @@ final class Call implements Conversation.Exchange, Conversation.Response {
                     (short) 0,
                     frame.getInt(2 * Short.BYTES),
                     "",
-                    call -> ApiVersionsHandler.refuse());
+                    ApiVersionsHandler::refuse);
         }
         if (api.isEmpty()) {
             throw new BadClientException(
@@ -161,8 +161,8 @@ final class Call implements Conversation.Exchange, Conversation.Response {
         charge(reader.objectBytes());
         if (parsed.request() instanceof ProduceRequestData produce) {
             isSilent = produce.acks() == 0;
-            hasShortResponse = !isSilent && ProduceHandler.hasShortResponse(produce);
-            repeatedAfter = ProduceHandler.repeatedAfter(produce);
+            hasShortResponse = !isSilent && ProduceResponseSize.isShort(produce);
+            repeatedAfter = ProduceRepetition.after(produce);
         }
         return parsed.work();
     }

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
-import com.google.common.base.Ascii;
 import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.Acks;
 import io.taffrail.kafka.cluster.Appends;
@@ -15,10 +14,8 @@ import io.taffrail.model.PlainText;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.WriterIds;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -42,64 +39,10 @@ final class ProduceHandler {
      */
     private static final int RETRY_MS = 8_000;
 
-    /** Only so many partitions of a request get the text of their error, so that it stays short. */
-    private static final int MAX_TEXTS = 20;
-
-    private static final int TEXT_CHARACTERS = 300;
-
-    /** Position of that field in a batch of Kafka's format 2. */
-    private static final int PRODUCER_ID_POSITION = 43;
-
     private static final Logger LOG = LoggerFactory.getLogger(ProduceHandler.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(1);
 
     private ProduceHandler() {}
-
-    /**
-     * Returns whether the response has less than 64 KiB, which holds for about 1,000 partitions.
-     */
-    static boolean hasShortResponse(ProduceRequestData request) {
-        long bytes = 100 + 3L * MAX_TEXTS * TEXT_CHARACTERS;
-        for (TopicProduceData topic : request.topicData()) {
-            bytes += 8 + 3L * topic.name().length() + 40L * topic.partitionData().size();
-        }
-        return bytes < 1 << 16;
-    }
-
-    /** Returns the timeout of a request whose repetition the cluster would not recognise. */
-    static Optional<Duration> repeatedAfter(ProduceRequestData request) {
-        if (request.acks() == 0 || request.timeoutMs() <= 0) {
-            return Optional.empty();
-        }
-        for (TopicProduceData topic : request.topicData()) {
-            for (PartitionProduceData data : topic.partitionData()) {
-                if (data.records() instanceof MemoryRecords sent && lacksProducerId(sent)) {
-                    return Optional.of(Duration.ofMillis(request.timeoutMs()));
-                }
-            }
-        }
-        return Optional.empty();
-    }
-
-    /** Reads the bytes itself, because Kafka's parser throws at a batch that is damaged. */
-    private static boolean lacksProducerId(MemoryRecords records) {
-        return records.sizeInBytes() >= PRODUCER_ID_POSITION + Long.BYTES
-                && records.buffer().slice().getLong(PRODUCER_ID_POSITION) < 0;
-    }
-
-    private static void shortenTexts(ProduceResponseData response) {
-        int texts = 0;
-        for (TopicProduceResponse topic : response.responses()) {
-            for (PartitionProduceResponse each : topic.partitionResponses()) {
-                if (each.errorMessage() != null) {
-                    each.setErrorMessage(
-                            ++texts > MAX_TEXTS
-                                    ? null
-                                    : Ascii.truncate(each.errorMessage(), TEXT_CHARACTERS, "..."));
-                }
-            }
-        }
-    }
 
     static CompletableFuture<ProduceResponseData> answer(ProduceRequestData request, Call call) {
         ProduceResponseData response = new ProduceResponseData();
@@ -133,7 +76,7 @@ final class ProduceHandler {
                     if (call.isSilent()) {
                         response.responses().forEach(topic -> reportLosses(topic, call));
                     }
-                    shortenTexts(response);
+                    ProduceResponseSize.shortenTexts(response);
                     return response;
                 });
     }

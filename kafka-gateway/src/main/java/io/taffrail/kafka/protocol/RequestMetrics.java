@@ -4,6 +4,7 @@ package io.taffrail.kafka.protocol;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
@@ -120,9 +121,9 @@ public final class RequestMetrics {
     private final MeterRegistry registry;
     private final Map<ApiKeys, Counter> requests = new EnumMap<>(ApiKeys.class);
 
-    public RequestMetrics(MeterRegistry registry) {
+    public RequestMetrics(MeterRegistry registry, List<Api<?>> apis) {
         this.registry = registry;
-        for (Api<?> api : Api.ALL) {
+        for (Api<?> api : apis) {
             requests.put(
                     api.key(),
                     Counter.builder("taffrail.kafka.requests")

@@ -8,6 +8,7 @@ import io.taffrail.kafka.cluster.ProducerIds;
 import io.taffrail.kafka.coordinator.Coordinator;
 import io.taffrail.kafka.memory.Memory;
 import io.taffrail.kafka.server.FailedSignIns;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -21,6 +22,7 @@ import java.util.function.Supplier;
  * @param certificates judge of client certificates; empty in a separate gateway
  */
 public record Services(
+        List<Api<?>> apis,
         Optional<Brokers> brokers,
         Function<Channel, io.grpc.Channel> channels,
         Supplier<Optional<String>> authorization,
@@ -33,4 +35,10 @@ public record Services(
         UnreadableBatches unreadable,
         RequestMetrics metrics,
         Memory memory,
-        boolean createsTopics) {}
+        boolean createsTopics) {
+
+    /** Returns the request with this key, if the gateway supports it. */
+    Optional<Api<?>> api(short id) {
+        return apis.stream().filter(api -> api.key().id == id).findFirst();
+    }
+}

@@ -146,6 +146,7 @@ class GatewayFuzzTest {
     private Session newSession(boolean requiresSasl) {
         return new Session(
                 new Services(
+                        SupportedKafkaApis.ALL,
                         Optional.empty(),
                         client -> null,
                         Optional::empty,
@@ -156,7 +157,7 @@ class GatewayFuzzTest {
                         null,
                         null,
                         null,
-                        new RequestMetrics(new SimpleMeterRegistry()),
+                        new RequestMetrics(new SimpleMeterRegistry(), SupportedKafkaApis.ALL),
                         memory,
                         false),
                 new Entrance(

@@ -108,6 +108,7 @@ class OffsetCommitHandlerTest {
     private Session session(boolean requiresSasl) {
         Services services =
                 new Services(
+                        SupportedKafkaApis.ALL,
                         Optional.of(brokers),
                         client -> brokers.recordsOn(client.eventLoop()),
                         Optional::empty,
@@ -118,7 +119,7 @@ class OffsetCommitHandlerTest {
                         null,
                         null,
                         null,
-                        new RequestMetrics(new SimpleMeterRegistry()),
+                        new RequestMetrics(new SimpleMeterRegistry(), SupportedKafkaApis.ALL),
                         new Memory(256 << 20),
                         false);
         Entrance entrance =

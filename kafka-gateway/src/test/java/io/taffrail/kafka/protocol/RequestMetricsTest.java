@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 class RequestMetricsTest {
     private static Map<Errors, Integer> counted(ApiKeys key, short version, ApiMessage response) {
         MeterRegistry registry = new SimpleMeterRegistry();
-        new RequestMetrics(registry).onResponse(key, version, response);
+        new RequestMetrics(registry, SupportedKafkaApis.ALL).onResponse(key, version, response);
         Map<Errors, Integer> counts = new EnumMap<>(Errors.class);
         for (Counter counter :
                 registry.find("taffrail.kafka.errors").tag("request", key.name).counters()) {
@@ -54,7 +54,7 @@ class RequestMetricsTest {
     @Test
     void countsTheErrorsThatAClientSeesInEachResponse() {
         Random random = new Random(1);
-        for (Api<?> api : Api.ALL) {
+        for (Api<?> api : SupportedKafkaApis.ALL) {
             for (short version = api.key().oldestVersion(); api.supports(version); version++) {
                 for (int i = 0; i < 5; i++) {
                     assertCountsAsAClient(

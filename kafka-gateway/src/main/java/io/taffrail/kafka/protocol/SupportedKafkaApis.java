@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol;
+
+import java.util.List;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterConfigsRequestData;
+import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
+import org.apache.kafka.common.message.DescribeClusterRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeTransactionsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.ElectLeadersRequestData;
+import org.apache.kafka.common.message.EndTxnRequestData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.HeartbeatRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.InitProducerIdRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.LeaveGroupRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListPartitionReassignmentsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetFetchRequestData;
+import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.SyncGroupRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/**
+ * Table of all requests that the gateway advertises, each with its last version and its handler. A
+ * connection gets it through {@link Services}, so that it need not know the handlers.
+ */
+public final class SupportedKafkaApis {
+    private SupportedKafkaApis() {}
+
+    public static final List<Api<?>> ALL =
+            List.of(
+                    new Api<>(
+                            ApiKeys.API_VERSIONS,
+                            4,
+                            ApiVersionsRequestData::new,
+                            ApiVersionsHandler::answer),
+                    new Api<>(
+                            ApiKeys.SASL_HANDSHAKE,
+                            1,
+                            SaslHandshakeRequestData::new,
+                            SaslHandshakeHandler::answer),
+                    new Api<>(
+                            ApiKeys.SASL_AUTHENTICATE,
+                            2,
+                            SaslAuthenticateRequestData::new,
+                            SaslAuthenticateHandler::answer),
+                    new Api<>(
+                            ApiKeys.METADATA,
+                            12,
+                            MetadataRequestData::new,
+                            MetadataHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CLUSTER,
+                            1,
+                            DescribeClusterRequestData::new,
+                            DescribeClusterHandler::answer),
+                    new Api<>(
+                            ApiKeys.INIT_PRODUCER_ID,
+                            5,
+                            InitProducerIdRequestData::new,
+                            InitProducerIdHandler::answer),
+                    new Api<>(ApiKeys.PRODUCE, 11, ProduceRequestData::new, ProduceHandler::answer),
+                    new Api<>(ApiKeys.FETCH, 12, FetchRequestData::new, FetchHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_OFFSETS,
+                            7,
+                            ListOffsetsRequestData::new,
+                            ListOffsetsHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+                            4,
+                            OffsetForLeaderEpochRequestData::new,
+                            OffsetForLeaderEpochHandler::answer),
+                    new Api<>(
+                            ApiKeys.FIND_COORDINATOR,
+                            4,
+                            FindCoordinatorRequestData::new,
+                            FindCoordinatorHandler::answer),
+                    new Api<>(
+                            ApiKeys.JOIN_GROUP,
+                            9,
+                            JoinGroupRequestData::new,
+                            JoinGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.SYNC_GROUP,
+                            5,
+                            SyncGroupRequestData::new,
+                            SyncGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.HEARTBEAT,
+                            4,
+                            HeartbeatRequestData::new,
+                            HeartbeatHandler::answer),
+                    new Api<>(
+                            ApiKeys.LEAVE_GROUP,
+                            5,
+                            LeaveGroupRequestData::new,
+                            LeaveGroupHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_COMMIT,
+                            9,
+                            OffsetCommitRequestData::new,
+                            OffsetCommitHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_FETCH,
+                            9,
+                            OffsetFetchRequestData::new,
+                            OffsetFetchHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_GROUPS,
+                            5,
+                            ListGroupsRequestData::new,
+                            ListGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_GROUPS,
+                            5,
+                            DescribeGroupsRequestData::new,
+                            DescribeGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_GROUPS,
+                            2,
+                            DeleteGroupsRequestData::new,
+                            DeleteGroupsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_TOPICS,
+                            7,
+                            CreateTopicsRequestData::new,
+                            CreateTopicsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_TOPICS,
+                            6,
+                            DeleteTopicsRequestData::new,
+                            DeleteTopicsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_PARTITIONS,
+                            3,
+                            CreatePartitionsRequestData::new,
+                            CreatePartitionsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_RECORDS,
+                            2,
+                            DeleteRecordsRequestData::new,
+                            DeleteRecordsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CONFIGS,
+                            4,
+                            DescribeConfigsRequestData::new,
+                            DescribeConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.INCREMENTAL_ALTER_CONFIGS,
+                            1,
+                            IncrementalAlterConfigsRequestData::new,
+                            IncrementalAlterConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_CONFIGS,
+                            2,
+                            AlterConfigsRequestData::new,
+                            AlterConfigsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_LOG_DIRS,
+                            4,
+                            DescribeLogDirsRequestData::new,
+                            DescribeLogDirsHandler::answer),
+                    new Api<>(
+                            ApiKeys.OFFSET_DELETE,
+                            0,
+                            OffsetDeleteRequestData::new,
+                            OffsetDeleteHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_PARTITION_REASSIGNMENTS,
+                            0,
+                            ListPartitionReassignmentsRequestData::new,
+                            ListPartitionReassignmentsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_ACLS,
+                            3,
+                            DescribeAclsRequestData::new,
+                            DescribeAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.CREATE_ACLS,
+                            3,
+                            CreateAclsRequestData::new,
+                            CreateAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DELETE_ACLS,
+                            3,
+                            DeleteAclsRequestData::new,
+                            DeleteAclsHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
+                            0,
+                            DescribeUserScramCredentialsRequestData::new,
+                            DescribeUsersHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
+                            0,
+                            AlterUserScramCredentialsRequestData::new,
+                            AlterUsersHandler::answer),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_CLIENT_QUOTAS,
+                            1,
+                            DescribeClientQuotasRequestData::new,
+                            DescribeQuotasHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_CLIENT_QUOTAS,
+                            1,
+                            AlterClientQuotasRequestData::new,
+                            AlterQuotasHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+                            0,
+                            AlterPartitionReassignmentsRequestData::new,
+                            AlterReassignmentsHandler::answer),
+                    new Api<>(
+                            ApiKeys.ALTER_REPLICA_LOG_DIRS,
+                            2,
+                            AlterReplicaLogDirsRequestData::new,
+                            AlterLogDirsHandler::answer),
+                    new Api<>(
+                            ApiKeys.ELECT_LEADERS,
+                            2,
+                            ElectLeadersRequestData::new,
+                            ElectLeadersHandler::answer),
+                    new Api<>(
+                            ApiKeys.CONSUMER_GROUP_HEARTBEAT,
+                            1,
+                            ConsumerGroupHeartbeatRequestData::new,
+                            ConsumerGroupHeartbeatHandler::answer),
+                    new Api<>(
+                            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+                            1,
+                            ConsumerGroupDescribeRequestData::new,
+                            ConsumerGroupDescribeHandler::answer),
+                    new Api<>(
+                            ApiKeys.ADD_PARTITIONS_TO_TXN,
+                            3,
+                            AddPartitionsToTxnRequestData::new,
+                            TransactionHandlers::addPartitions),
+                    new Api<>(
+                            ApiKeys.ADD_OFFSETS_TO_TXN,
+                            3,
+                            AddOffsetsToTxnRequestData::new,
+                            TransactionHandlers::addOffsets),
+                    new Api<>(ApiKeys.END_TXN, 3, EndTxnRequestData::new, TransactionHandlers::end),
+                    new Api<>(
+                            ApiKeys.TXN_OFFSET_COMMIT,
+                            3,
+                            TxnOffsetCommitRequestData::new,
+                            TxnOffsetCommitHandler::answer),
+                    new Api<>(
+                            ApiKeys.LIST_TRANSACTIONS,
+                            1,
+                            ListTransactionsRequestData::new,
+                            TransactionListHandlers::list),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_TRANSACTIONS,
+                            0,
+                            DescribeTransactionsRequestData::new,
+                            TransactionListHandlers::describe),
+                    new Api<>(
+                            ApiKeys.DESCRIBE_PRODUCERS,
+                            0,
+                            DescribeProducersRequestData::new,
+                            TransactionListHandlers::producers),
+                    new Api<>(
+                            ApiKeys.SHARE_GROUP_HEARTBEAT,
+                            1,
+                            ShareGroupHeartbeatRequestData::new,
+                            ShareGroupHeartbeatHandler::answer));
+}
