@@ -27,6 +27,7 @@ const (
 type subscription struct {
 	connection *connection
 	outputs    *outputs
+	gaps       *gaps // nil in a group
 	logger     *slog.Logger
 	health     health
 	running    sync.WaitGroup
@@ -55,6 +56,7 @@ func newSubscription(c *connection, outputs *outputs, logger *slog.Logger, terms
 	return &subscription{
 		connection: c,
 		outputs:    outputs,
+		gaps:       newGaps(terms.Reader),
 		logger:     logger,
 		health:     health{logger: logger, who: "consumer"},
 		inbox:      newInbox(terms, autoCommit, rand.Uint64N(1<<52)), // random, to recognise records of other consumers
@@ -243,7 +245,11 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 		if err != nil {
 			return status.Errorf(codes.DataLoss, "a batch of %s-%d is invalid: %v", next.GetTopic(), next.GetPartition(), err)
 		}
-		s.report(response)
+		if s.gaps == nil {
+			s.report(response)
+		} else if err := s.gaps.check(response); err != nil {
+			return err
+		}
 		s.mu.Lock()
 		if joined := response.GetJoined(); joined != nil {
 			s.hasJoined, s.silence = true, time.Duration(joined.GetSessionTimeoutMs())*time.Millisecond
@@ -256,6 +262,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 	}
 }
 
+// report logs the missing topics and the gaps of a group.
 func (s *subscription) report(response *pb.ConsumeResponse) {
 	if unknown := response.GetJoined().GetUnknownTopics(); len(unknown) > 0 && !s.hasJoined {
 		s.logger.Warn("taffrail: waiting for topics that do not exist", "topics", unknown)

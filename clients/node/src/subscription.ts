@@ -5,6 +5,7 @@ import { ACCEPTED, decode } from "./codec.js";
 import type { Connection } from "./connection.js";
 import { deletedTopics } from "./ends.js";
 import { asFailure, backoffMs, closed, isPassing, TaffrailError } from "./errors.js";
+import { Gaps } from "./gaps.js";
 import {
   type ConsumeOpen,
   type ConsumeResponse,
@@ -52,6 +53,7 @@ export class Subscription {
   readonly #stopping = new AbortController();
   readonly #cancellation = new AbortController();
   readonly #outage: Outage;
+  readonly #gaps?: Gaps; // of a reader
   #streaming?: Promise<void>;
   #stream?: { channel: Channel; heard: number; hasJoined: boolean };
   #heard = -Infinity;
@@ -81,6 +83,7 @@ export class Subscription {
     this.name = terms.membership
       ? `the consumer of group ${terms.membership.groupId}`
       : `the reader of ${terms.reader?.topic}`;
+    this.#gaps = terms.reader && new Gaps(terms.reader);
     this.#outage = new Outage(this.name, this.log);
     this.inbox = new Inbox(terms, autoCommit, {
       lost: (holdings) => this.#lost(holdings),
@@ -308,6 +311,7 @@ export class Subscription {
       stream.heard = performance.now();
       if (stream.hasJoined) this.#reached(stream.heard);
       verify(response, this.inbox.terms);
+      this.#gaps?.check(response);
       this.#note(response);
       const { next, batches } = response;
       this.inbox.onResponse(response, next ? decode(next.topic, next.partition, batches) : []);
@@ -338,7 +342,7 @@ export class Subscription {
       this.warn(this.counters.lastError);
     }
     if (joined) [this.#hasJoined, this.#silenceMs] = [true, joined.sessionTimeoutMs];
-    if (next && expectedOffset !== undefined) {
+    if (next && expectedOffset !== undefined && !this.#gaps) {
       const name = `${next.topic}-${next.partition}`;
       this.warn(
         `${name} no longer has offset ${expectedOffset}, so reading continues at ${next.position?.offset}`,

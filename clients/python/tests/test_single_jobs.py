@@ -63,6 +63,8 @@ class SingleJobsTest(ConsumerCase):
             AdminServiceStub(channel).DeleteRecords(request)
         with self.assertRaisesRegex(taffrail.TaffrailError, "begins at 2"):
             list(client.read(self.topic, {0: 1}))
+        with self.assertRaisesRegex(taffrail.TaffrailError, "OFFSET_OUT_OF_RANGE.*begins at 2"):
+            list(client.read(self.topic, 1, until_end=True))
 
     def test_a_job_is_named_by_the_result_of_send(self):
         client, queue, stop, seen = self.judge, self.queue, threading.Event(), []

@@ -13,6 +13,7 @@ from taffrail import _checksum, _errors
 from taffrail._backlog import MAX_BYTES
 from taffrail._connection import MAX_MESSAGE_BYTES, Connection, backoff
 from taffrail._errors import TaffrailError
+from taffrail._gaps import Gaps
 from taffrail._inbox import Commits, Event, Inbox
 from taffrail._latest import Search
 from taffrail._outage import LOG, Outage
@@ -74,6 +75,7 @@ class Subscription:
         self.search: Search | None = None  # for the offsets that "latest" means
         self._has_loop = False
         self._outage = Outage(self.name)
+        self._gaps = Gaps(terms)
         self._thread: threading.Thread | None = None
         self._call: grpc.RpcContext | None = None
         self._opened = self._heard = 0.0
@@ -412,7 +414,7 @@ class Subscription:
         if partition := self.inbox.partitions.get((topic, number)):
             topic = partition.reading.topic
         records = decode(topic, number, response.batches, MAX_BYTES - self.inbox.backlog.size)
-        _report(response)
+        self._gaps.check(response)
         if response.joined.unknown_topics and not self.has_joined:
             names = ", ".join(response.joined.unknown_topics)
             self._complain(f"waiting for topics that do not exist: {names}")
@@ -449,16 +451,3 @@ class Subscription:
                         f"topic {each.topic} was deleted. While it does not exist, "
                         f"{self.name} waits for it"
                     )
-
-
-def _report(response: api.ConsumeResponse) -> None:
-    if response.HasField("expected_offset"):
-        is_beyond = response.expected_offset > response.next.position.offset
-        LOG.warning(
-            "%s-%d %s offset %d, so reading continues at %d",
-            response.next.topic,
-            response.next.partition,
-            "ends before" if is_beyond else "no longer has",
-            response.expected_offset,
-            response.next.position.offset,
-        )
