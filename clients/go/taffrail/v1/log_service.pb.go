@@ -3170,6 +3170,8 @@ type TopicLeaders struct {
 	Partitioner   Partitioner            `protobuf:"varint,3,opt,name=partitioner,proto3,enum=taffrail.v1.Partitioner" json:"partitioner,omitempty"`
 	Partitions    []*PartitionLeader     `protobuf:"bytes,4,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	RetentionMs   *int64                 `protobuf:"varint,5,opt,name=retention_ms,json=retentionMs,proto3,oneof" json:"retention_ms,omitempty"`
+	MaxBatchBytes int32                  `protobuf:"varint,6,opt,name=max_batch_bytes,json=maxBatchBytes,proto3" json:"max_batch_bytes,omitempty"`
+	NeedsKeys     bool                   `protobuf:"varint,7,opt,name=needs_keys,json=needsKeys,proto3" json:"needs_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3237,6 +3239,20 @@ func (x *TopicLeaders) GetRetentionMs() int64 {
 		return *x.RetentionMs
 	}
 	return 0
+}
+
+func (x *TopicLeaders) GetMaxBatchBytes() int32 {
+	if x != nil {
+		return x.MaxBatchBytes
+	}
+	return 0
+}
+
+func (x *TopicLeaders) GetNeedsKeys() bool {
+	if x != nil {
+		return x.NeedsKeys
+	}
+	return false
 }
 
 type PartitionLeader struct {
@@ -3691,7 +3707,7 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\rfeature_level\x18\b \x01(\x05R\ffeatureLevel\";\n" +
 	"\x0fMetadataVersion\x12\x12\n" +
 	"\x04term\x18\x01 \x01(\x03R\x04term\x12\x14\n" +
-	"\x05index\x18\x02 \x01(\x03R\x05index\"\xf2\x01\n" +
+	"\x05index\x18\x02 \x01(\x03R\x05index\"\xb9\x02\n" +
 	"\fTopicLeaders\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12:\n" +
@@ -3699,7 +3715,10 @@ const file_taffrail_v1_log_service_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x04 \x03(\v2\x1c.taffrail.v1.PartitionLeaderR\n" +
 	"partitions\x12&\n" +
-	"\fretention_ms\x18\x05 \x01(\x03H\x00R\vretentionMs\x88\x01\x01B\x0f\n" +
+	"\fretention_ms\x18\x05 \x01(\x03H\x00R\vretentionMs\x88\x01\x01\x12&\n" +
+	"\x0fmax_batch_bytes\x18\x06 \x01(\x05R\rmaxBatchBytes\x12\x1d\n" +
+	"\n" +
+	"needs_keys\x18\a \x01(\bR\tneedsKeysB\x0f\n" +
 	"\r_retention_ms\"\xff\x01\n" +
 	"\x0fPartitionLeader\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12 \n" +

@@ -579,18 +579,22 @@ class MetadataVersion(_message.Message):
     def __init__(self, term: _Optional[int] = ..., index: _Optional[int] = ...) -> None: ...
 
 class TopicLeaders(_message.Message):
-    __slots__ = ("topic", "topic_id", "partitioner", "partitions", "retention_ms")
+    __slots__ = ("topic", "topic_id", "partitioner", "partitions", "retention_ms", "max_batch_bytes", "needs_keys")
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     PARTITIONER_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
+    MAX_BATCH_BYTES_FIELD_NUMBER: _ClassVar[int]
+    NEEDS_KEYS_FIELD_NUMBER: _ClassVar[int]
     topic: str
     topic_id: str
     partitioner: Partitioner
     partitions: _containers.RepeatedCompositeFieldContainer[PartitionLeader]
     retention_ms: int
-    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ..., retention_ms: _Optional[int] = ...) -> None: ...
+    max_batch_bytes: int
+    needs_keys: bool
+    def __init__(self, topic: _Optional[str] = ..., topic_id: _Optional[str] = ..., partitioner: _Optional[_Union[Partitioner, str]] = ..., partitions: _Optional[_Iterable[_Union[PartitionLeader, _Mapping]]] = ..., retention_ms: _Optional[int] = ..., max_batch_bytes: _Optional[int] = ..., needs_keys: _Optional[bool] = ...) -> None: ...
 
 class PartitionLeader(_message.Message):
     __slots__ = ("partition", "leader_id", "leader_epoch", "nearby_follower_id", "replica_ids", "isr")

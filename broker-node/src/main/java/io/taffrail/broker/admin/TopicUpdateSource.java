@@ -19,17 +19,19 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.config.TopicSetting;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * Source of the responses of WatchTopics. The first response contains all topics of the client,
- * later ones those whose leaders, retention or number of partitions changed. Between responses it
+ * later ones those whose leaders, limits or number of partitions changed. Between responses it
  * keeps only the last image, which is shared.
  */
 final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
@@ -146,7 +148,12 @@ final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
                         .setTopic(topic.topic().name())
                         .setTopicId(topic.topic().topicId().toString())
                         .setPartitioner(TopicDescriptions.partitioner(topic.topic().partitioner()));
-        defaults.retentionMs(topic.topic().settings()).ifPresent(leaders::setRetentionMs);
+        Map<String, String> own = topic.topic().settings();
+        defaults.retentionMs(own).ifPresent(leaders::setRetentionMs);
+        leaders.setMaxBatchBytes(
+                Integer.parseInt(defaults.effective(own, TopicSetting.MAX_MESSAGE_BYTES).strip()));
+        leaders.setNeedsKeys(
+                defaults.effective(own, TopicSetting.CLEANUP_POLICY).contains("compact"));
         for (PartitionEntry partition : topic.partitions()) {
             PartitionLeader.Builder leader =
                     PartitionLeader.newBuilder()

@@ -52,7 +52,12 @@ public final class Answers {
      * @param onAcknowledged called with the record's number, on a thread of the producer
      */
     public void send(ProducerRecord record, LongConsumer onAcknowledged) {
-        CompletableFuture<RecordMetadata> answer = producer.send(record);
+        CompletableFuture<RecordMetadata> answer;
+        try {
+            answer = producer.send(record);
+        } catch (TaffrailException refused) {
+            answer = CompletableFuture.failedFuture(refused);
+        }
         long number = count();
         CompletableFuture<RecordMetadata> _ =
                 answer.whenComplete((stored, thrown) -> {

@@ -32,6 +32,9 @@ public interface Producer extends AutoCloseable {
      *     then must not block: there, a full buffer fails a record at once, and waiting for a
      *     record throws {@link IllegalStateException}. Cancelling it does not stop the record from
      *     being sent.
+     * @throws TaffrailException if the record is too large, lacks a key for a compacted topic, or
+     *     names a topic or partition that does not exist. It is not buffered, and concerns only the
+     *     caller. In the callback of a record, or without the metadata, the future fails instead.
      * @throws IllegalStateException if the producer is closed
      */
     CompletableFuture<RecordMetadata> send(ProducerRecord record);
@@ -47,7 +50,7 @@ public interface Producer extends AutoCloseable {
 
     /**
      * Buffers records as {@link #send} does, but as one batch, so that all are stored or none.
-     * Fails with BATCH_TOO_LARGE if they exceed the topic's {@code max.message.bytes} together.
+     * Throws BATCH_TOO_LARGE if they exceed the topic's {@code max.message.bytes} together.
      *
      * @param expectedOffset offset at which the partition must end, or empty for any. Otherwise the
      *     future fails with OFFSET_MISMATCH, whose metadata has {@code log_end_offset}. That is an

@@ -113,9 +113,12 @@ class OutputsTest {
 
     @Test
     void aRefusalThatOnlyTheFutureGetsEndsTheConsumer() {
-        poll();
-        assertThat(producer.send(ProducerRecord.of("out", "v").withPartition(7)))
-                .isCompletedExceptionally();
+        var inCallback =
+                forward()
+                        .thenCompose(
+                                _ -> producer.send(ProducerRecord.of("out", "v").withPartition(7)));
+        assertThatThrownBy(producer::flush).hasMessageContaining("no partition 7");
+        assertThat(inCallback).isCompletedExceptionally();
 
         assertThatThrownBy(consumer::commit).hasMessageContaining("is not committed");
     }

@@ -3,6 +3,7 @@ package io.taffrail.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
 import io.taffrail.client.connection.Outputs;
@@ -480,7 +481,8 @@ class ProducerTest {
     void saysThatThereIsNoSuchTopic() {
         Producer producer = client.newProducer(QUICK);
 
-        TaffrailException failure = failureOf(producer.send(record(0)));
+        TaffrailException failure =
+                catchThrowableOfType(TaffrailException.class, () -> producer.send(record(0)));
 
         assertThat(failure.reason()).contains(LogError.UNKNOWN_TOPIC);
         assertThat(failure).hasMessage("there is no topic 't'");
@@ -501,7 +503,7 @@ class ProducerTest {
         cluster.createTopic("t", 2);
         Producer producer = client.newProducer(QUICK);
 
-        assertThat(failureOf(producer.send(record(0).withPartition(2))))
+        assertThatThrownBy(() -> producer.send(record(0).withPartition(2)))
                 .hasMessage("topic 't' has no partition 2; its partition count is 2");
     }
 

@@ -3,6 +3,7 @@ package io.taffrail.cluster;
 
 import static io.taffrail.client.TaffrailClient.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -145,12 +146,10 @@ class UndeleteIT {
 
             assertThat(refusal("cluster restore --yes --topic orders"))
                     .contains("nothing is left to do");
+            ProducerRecord later = ProducerRecord.of("orders", "later");
             Deadline.require(
                     "the producer has found the topic",
-                    () ->
-                            producer.send(ProducerRecord.of("orders", "later"))
-                                    .handle((sent, thrown) -> thrown == null)
-                                    .get());
+                    () -> catchThrowable(() -> producer.sendAndWait(later)) == null);
         }
         assertThat(values("consume orders --group billing")).containsExactly("unread", "later");
     }

@@ -216,8 +216,12 @@ final class JavaAdapter {
                 record = ProducerRecord.of(record.topic(), record.key(), shared);
             }
             long startNanos = System.nanoTime();
-            CompletableFuture<ObjectNode> result =
-                    producer.send(record).handle(JavaAdapter::result);
+            CompletableFuture<ObjectNode> result;
+            try {
+                result = producer.send(record).handle(JavaAdapter::result);
+            } catch (TaffrailException refused) {
+                result = CompletableFuture.completedFuture(failure(refused));
+            }
             sent.add(
                     command.has("callbacks")
                             ? result.thenApply(done ->

@@ -5,6 +5,7 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.TaffrailException;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -87,9 +88,13 @@ public final class NumberedLoad implements AutoCloseable {
         String value = name + "-" + number + ".".repeat(number % 150);
         history.sent(partition, name, value);
         ProducerRecord record = ProducerRecord.of(topic, value).withPartition(partition);
-        CompletableFuture<?> _ =
-                producer.send(record)
-                        .whenComplete((stored, thrown) -> note(number, value, stored, thrown));
+        try {
+            CompletableFuture<?> _ =
+                    producer.send(record)
+                            .whenComplete((stored, thrown) -> note(number, value, stored, thrown));
+        } catch (TaffrailException refused) {
+            note(number, value, null, refused);
+        }
     }
 
     private void note(int number, String value, RecordMetadata stored, Throwable thrown) {

@@ -67,7 +67,7 @@ record MetadataSnapshot(
                 before.epoch() == epoch ? before.nearbyFollower() : OptionalInt.empty();
         leaders.set(partition, new TopicInfo.Leader(OptionalInt.of(leaderId), epoch, nearby));
         Map<String, TopicInfo> newTopics = new HashMap<>(topics);
-        newTopics.put(topic, new TopicInfo(topic, known.topicId(), known.version(), leaders));
+        newTopics.put(topic, known.withLeaders(leaders));
         return new MetadataSnapshot(newTopics, brokers, brokersVersion);
     }
 
@@ -121,7 +121,15 @@ record MetadataSnapshot(
                             : OptionalInt.empty();
             leaders.add(new TopicInfo.Leader(id, leader.getLeaderEpoch(), nearby));
         }
-        return new TopicInfo(told.getTopic(), told.getTopicId(), version, leaders);
+        int maxBatchBytes =
+                told.getMaxBatchBytes() == 0 ? Integer.MAX_VALUE : told.getMaxBatchBytes();
+        return new TopicInfo(
+                told.getTopic(),
+                told.getTopicId(),
+                version,
+                leaders,
+                maxBatchBytes,
+                told.getNeedsKeys());
     }
 
     private static TopicInfo newer(TopicInfo known, TopicInfo told) {
@@ -144,6 +152,6 @@ record MetadataSnapshot(
                 leaders.set(partition, before);
             }
         }
-        return new TopicInfo(told.topic(), told.topicId(), told.version(), leaders);
+        return told.withLeaders(leaders);
     }
 }

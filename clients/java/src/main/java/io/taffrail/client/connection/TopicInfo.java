@@ -11,9 +11,17 @@ import java.util.OptionalInt;
  * @param topicId topic id as text
  * @param version version of the metadata that this state is from
  * @param leaders leaders of the partitions, indexed by partition number
+ * @param maxBatchBytes its {@code max.message.bytes}, or {@link Integer#MAX_VALUE} if the broker
+ *     does not tell
+ * @param needsKeys whether it is known to be compacted
  */
 public record TopicInfo(
-        String topic, String topicId, MetadataVersion version, List<Leader> leaders) {
+        String topic,
+        String topicId,
+        MetadataVersion version,
+        List<Leader> leaders,
+        int maxBatchBytes,
+        boolean needsKeys) {
     /**
      * Leader of a partition.
      *
@@ -26,6 +34,10 @@ public record TopicInfo(
 
     public TopicInfo {
         leaders = List.copyOf(leaders);
+    }
+
+    TopicInfo withLeaders(List<Leader> others) {
+        return new TopicInfo(topic, topicId, version, others, maxBatchBytes, needsKeys);
     }
 
     public int partitionCount() {

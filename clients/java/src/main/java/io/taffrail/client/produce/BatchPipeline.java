@@ -198,18 +198,8 @@ final class BatchPipeline {
         }
         int limit = Math.min(maxBatchBytes, refusedBatchBytes - 1);
         batch.fail(
-                new TaffrailException(
-                        (batch.recordCount() == 1 ? "a record for " : "an append to ")
-                                + partition
-                                + " is too large: its batch has "
-                                + batch.entryBytes()
-                                + " bytes, but the topic's max.message.bytes is "
-                                + limit,
-                        LogError.BATCH_TOO_LARGE,
-                        LogError.BATCH_TOO_LARGE.code().name(),
-                        Map.of("limit", Integer.toString(limit)),
-                        false,
-                        null),
+                Refusals.tooLarge(
+                        partition.toString(), batch.recordCount(), batch.entryBytes(), limit),
                 context.outcomes());
     }
 

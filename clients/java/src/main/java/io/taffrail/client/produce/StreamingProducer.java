@@ -16,7 +16,6 @@ import io.taffrail.client.connection.Outputs;
 import io.taffrail.client.connection.TopicInfo;
 import io.taffrail.client.connection.Waits;
 import io.taffrail.model.Clock;
-import io.taffrail.model.LogError;
 import io.taffrail.model.batch.Partitioner;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -60,6 +59,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     private final WriterContext context;
     private final Duration tick;
     private final Runnable onClose;
+    private final boolean hasOutputs; // its failures end the client's consumers and workers
     private final Optional<Supplier<ProducerIdentity>> transaction;
     private final Map<PartitionRef, PartitionWriter> writers = new ConcurrentHashMap<>();
     private final Map<String, TopicWriters> writersByTopic = new ConcurrentHashMap<>();
@@ -104,8 +104,8 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         this.onClose = onClose;
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
         // Dead letters and transactions have owners that wait for them.
-        Outputs outputs =
-                logsFailures && transaction.isEmpty() ? connection.outputs() : new Outputs();
+        this.hasOutputs = logsFailures && transaction.isEmpty();
+        Outputs outputs = hasOutputs ? connection.outputs() : new Outputs();
         this.outcomes = new Outcomes(budget, clock::nanoTime, logsFailures, outputs);
         this.topics = new TopicLookup(settings, connection, clock);
         this.outage = new OutageLog("some partitions of a producer", clock::nanoTime);
@@ -183,7 +183,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         try {
             topic = admit(record.topic(), bytes);
         } catch (TaffrailException e) {
-            return outcomes.refused(record.topic(), 1, 0, isBuffered, e);
+            return notAdmitted(record.topic(), 1, isBuffered, e);
         }
         if (topic.isPresent()) {
             return enqueue(record, topic.get(), (int) bytes, OptionalLong.empty(), isBuffered);
@@ -205,7 +205,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         try {
             topic = admit(name, append.bytes());
         } catch (TaffrailException e) {
-            return outcomes.refused(name, count, 0, isBuffered, e);
+            return notAdmitted(name, count, isBuffered, e);
         }
         if (topic.isPresent()) {
             return enqueueAll(append, topic.get(), OptionalLong.empty(), isBuffered);
@@ -245,6 +245,45 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         return topic;
     }
 
+    /**
+     * Returns whether records that are at fault are refused by an exception. That fails only the
+     * attempt of a handler, while a failed future would end its consumer or worker at each restart.
+     * On the producer's thread, nobody would get the exception: it runs callbacks and the backlog.
+     */
+    private boolean refusesAtCall(boolean isBuffered) {
+        return isBuffered && hasOutputs && !turn.isCurrent();
+    }
+
+    /** Foresees the broker's refusal, for a caller that does not wait for its answer. */
+    private void check(
+            TopicInfo topic, List<ProducerRecord> records, int bytes, boolean isBuffered) {
+        try {
+            if (refusesAtCall(isBuffered)) {
+                Refusals.check(topic, records, bytes, settings.compression());
+            }
+        } catch (TaffrailException e) {
+            budget.giveBack(bytes);
+            throw e;
+        }
+    }
+
+    private CompletableFuture<RecordMetadata> notAdmitted(
+            String topic, int records, boolean isBuffered, TaffrailException why) {
+        return Refusals.isOfRecords(why)
+                ? refuse(topic, records, 0, isBuffered, why)
+                : outcomes.refused(topic, records, 0, isBuffered, why);
+    }
+
+    /** Refuses records that are at fault themselves, and frees their memory. */
+    private CompletableFuture<RecordMetadata> refuse(
+            String topic, int records, int bytes, boolean isBuffered, TaffrailException why) {
+        if (refusesAtCall(isBuffered)) {
+            budget.giveBack(bytes);
+            throw why;
+        }
+        return outcomes.refused(topic, records, bytes, isBuffered, why);
+    }
+
     private void hurrySoon() {
         if (hurrying.compareAndSet(false, true)) {
             turn.execute(this::hurry);
@@ -277,17 +316,21 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         int bytes = (int) append.bytes();
         int partition = append.partition().partition();
         if (partition >= topic.partitionCount()) {
-            return outcomes.refused(
-                    topic.topic(), count, bytes, isBuffered, noSuchPartition(partition, topic));
+            return refuse(
+                    topic.topic(),
+                    count,
+                    bytes,
+                    isBuffered,
+                    Refusals.noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writer(append.partition());
         List<Delivery> deliveries = append.newDeliveries(turn, deferredNanos, isBuffered);
         try {
+            check(topic, append.records(), bytes, isBuffered);
             writer.queue()
                     .appendAtomically(append.records(), deliveries, append.expectedOffset(), clock);
         } catch (IllegalArgumentException e) {
-            return outcomes.refused(
-                    topic.topic(), count, bytes, isBuffered, writer.queue().refused(e));
+            return refuse(topic.topic(), count, bytes, isBuffered, writer.queue().refused(e));
         }
         turn.execute(writer::pump);
         failIfEnded(writer);
@@ -302,8 +345,12 @@ public final class StreamingProducer implements Producer, Outputs.Source {
             boolean isBuffered) {
         int partition = partitionOf(record, topic.partitionCount());
         if (record.partition().isPresent() && partition >= topic.partitionCount()) {
-            return outcomes.refused(
-                    topic.topic(), 1, bytes, isBuffered, noSuchPartition(partition, topic));
+            return refuse(
+                    topic.topic(),
+                    1,
+                    bytes,
+                    isBuffered,
+                    Refusals.noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writersOf(record.topic()).of(partition);
         Delivery delivery =
@@ -315,9 +362,10 @@ public final class StreamingProducer implements Producer, Outputs.Source {
                         .of(record, isBuffered);
         BatchQueue.Appended appended;
         try {
+            check(topic, List.of(record), bytes, isBuffered);
             appended = writer.queue().append(record, delivery, clock);
         } catch (IllegalArgumentException e) {
-            return outcomes.refused(topic.topic(), 1, bytes, isBuffered, writer.queue().refused(e));
+            return refuse(topic.topic(), 1, bytes, isBuffered, writer.queue().refused(e));
         }
         if (appended == BatchQueue.Appended.BATCH_STARTED && writer.isOpen()) {
             started.add(writer);
@@ -380,17 +428,6 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         BatchQueue queue =
                 new BatchQueue(partition, settings.batchBytes(), builders::take, transaction);
         return new PartitionWriter(partition, queue, context);
-    }
-
-    private static TaffrailException noSuchPartition(int partition, TopicInfo topic) {
-        return TaffrailException.of(
-                LogError.UNKNOWN_TOPIC,
-                "topic '"
-                        + topic.topic()
-                        + "' has no partition "
-                        + partition
-                        + "; its partition count is "
-                        + topic.partitionCount());
     }
 
     @Override

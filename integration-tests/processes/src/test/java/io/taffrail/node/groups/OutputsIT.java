@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.taffrail.client.GroupConsumer;
 import io.taffrail.client.OnFailure;
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Processor;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
@@ -17,13 +18,18 @@ import io.taffrail.client.RejectException;
 import io.taffrail.client.RetrySettings;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
+import io.taffrail.model.batch.Compression;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.Taffrail;
+import io.taffrail.workload.Deadline;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -57,7 +63,9 @@ class OutputsIT {
                         .createTopic(
                                 NewTopic.named(out)
                                         .withPartitionCount(1)
-                                        .withConfig("cleanup.policy", "compact")));
+                                        .withConfig("cleanup.policy", "compact")
+                                        .withConfig("max.message.bytes", "10000")
+                                        .withConfig("message.timestamp.after.max.ms", "3600000")));
         await(client.newProducer().send(ProducerRecord.of(name, "input")));
         producer =
                 client.newProducer(ProducerSettings.defaults().withLinger(Duration.ofSeconds(80)));
@@ -69,9 +77,10 @@ class OutputsIT {
         var _ = catchThrowable(client::close); // the failures that were not flushed
     }
 
-    /** Sends a record that the broker refuses, because a compacted topic needs keys. */
+    /** Sends a record that the broker refuses for its time, which the client does not check. */
     private CompletableFuture<RecordMetadata> sendWrong() {
-        return producer.send(ProducerRecord.of(out, "no key"));
+        long tomorrowMs = System.currentTimeMillis() + Duration.ofDays(1).toMillis();
+        return producer.send(ProducerRecord.of(out, "key", "early").withTimestampMs(tomorrowMs));
     }
 
     private long lag() {
@@ -97,31 +106,76 @@ class OutputsIT {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aFailureEndsAProcessorWithoutACommit(boolean topicIsMissing) {
+    @Test
+    void aFailureEndsAProcessorWithoutACommit() {
         Processor processor = client.newProcessor(name, List.of(name));
         Processor.Handler handler =
                 record -> {
-                    var _ =
-                            topicIsMissing
-                                    ? producer.send(ProducerRecord.of(out + "-missing", "any"))
-                                    : sendWrong();
+                    var _ = sendWrong();
                 };
         assertThatThrownBy(() -> processor.process(1, handler))
                 .hasMessageContainingAll(out, "is not committed");
         assertThat(lag()).isOne();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"too large", "no key", "no topic", "no partition"})
+    void aRecordThatCanNeverBeStoredIsAFailedAttempt(String fault) throws InterruptedException {
+        ProducerRecord wrong =
+                switch (fault) {
+                    case "too large" -> ProducerRecord.of(out, "key", "x".repeat(10_000));
+                    case "no key" -> ProducerRecord.of(out, "v");
+                    case "no topic" -> ProducerRecord.of(out + "-missing", "v");
+                    default -> ProducerRecord.of(out, "key", "v").withPartition(1);
+                };
+        PartitionRef partition = PartitionRef.of(wrong.topic(), wrong.partition().orElse(0));
+        Processor processor =
+                client.newProcessor(
+                        name,
+                        List.of(name),
+                        RetrySettings.defaults().withOnFailure(OnFailure.SKIP).withAttempts(1));
+
+        assertThatThrownBy(() -> producer.send(wrong)).hasMessageContaining(fault);
+        assertThatThrownBy(() -> producer.append(partition, List.of(wrong), OptionalLong.empty()))
+                .hasMessageContaining(fault);
+        processor.process(
+                1,
+                _ -> {
+                    processor.stop();
+                    var _ = producer.send(wrong);
+                });
+
+        assertThat(lag()).isZero();
+        assertThat(producer.stats().bufferedBytes()).isZero();
+        producer.flush();
+    }
+
+    @Test
+    void theLimitAppliesAfterCompressionAndFollowsTheTopic() throws Exception {
+        ProducerRecord large = ProducerRecord.of(out, "key", "x".repeat(20_000));
+        await(
+                client.newProducer(ProducerSettings.defaults().withCompression(Compression.ZSTD))
+                        .send(large));
+
+        await(client.admin().alterTopicConfig(out, Map.of("max.message.bytes", "30000"), Set.of()));
+        Deadline.await(
+                "the client has the new limit",
+                () -> catchThrowable(() -> producer.send(large)) == null);
+    }
+
     @Test
     void aRecordWithoutAKeyFailsAlone() {
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         for (int n = 0; n < 100; n++) {
-            sent.add(n == 50 ? sendWrong() : producer.send(ProducerRecord.of(out, "key", "v")));
+            if (n == 50) {
+                assertThatThrownBy(() -> producer.sendAndWait(ProducerRecord.of(out, "v")))
+                        .hasMessageContaining("no key");
+            } else {
+                sent.add(producer.send(ProducerRecord.of(out, "key", "v")));
+            }
         }
 
-        assertThatThrownBy(producer::flush).hasMessageContainingAll("1 buffered record", "no key");
-        assertThat(sent.remove(50)).isCompletedExceptionally();
+        producer.flush();
         assertThat(sent.stream().map(each -> each.join().offset().orElseThrow()))
                 .containsExactlyElementsOf(LongStream.range(0, 99).boxed().toList());
     }
@@ -188,7 +242,7 @@ class OutputsIT {
                                 },
                                 1))
                 .hasMessageContaining(out);
-        assertThatThrownBy(producer::flush).hasMessageContaining("no key");
+        assertThatThrownBy(producer::flush).hasMessageContaining("timestamp");
 
         AtomicInteger attempt = new AtomicInteger();
         client.work(
