@@ -19,9 +19,7 @@ import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,9 +41,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     private static final Duration SEEK_PATIENCE_IN_OUTAGE = Duration.ofMillis(250);
 
-    /** Interval at which a waiting poll looks for positions that moved without records. */
-    private static final long GAP_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
-
     private final GroupConsumerSettings settings;
     private final String groupId;
     private final Connection connection;
@@ -60,6 +55,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private final LastCommits lastCommits;
     private final ReturnedRecords returned;
     private final ReaderAssignment readerAssignment;
+    private final ListenerCalls listener;
+    private final MemberReads reads;
     private final Object polling = new Object();
 
     private final PollPace pace; // guarded by polling
@@ -68,9 +65,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     private long returnedCount; // guarded by polling
     private volatile long processedCount;
     private volatile Optional<TransactionInput> transactions = Optional.empty();
-    private volatile boolean woken;
-    private long gapsCheckedNanos = System.nanoTime(); // guarded by polling
-    private volatile boolean closed; // no more polls
     private volatile boolean left; // no more commits
 
     /**
@@ -120,6 +114,9 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                         new PartitionEnds(connection, admin, this::assignment));
         this.lastCommits =
                 new LastCommits(connection, groupId, membership, positions, outputs, commits);
+        this.listener =
+                new ListenerCalls(settings.listener(), readerAssignment, positions, () -> left);
+        this.reads = new MemberReads(this, reader, listener);
     }
 
     @Override
@@ -129,7 +126,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 false,
                 nowNanos -> {
                     List<ConsumerRecord> records =
-                            awaitRecords(nowNanos + timeoutNanos, pace.nextLimit(nowNanos), false);
+                            reads.awaitRecords(
+                                    nowNanos + timeoutNanos, pace.nextLimit(nowNanos), false);
                     pace.returned(records.size(), System.nanoTime());
                     return records;
                 });
@@ -142,12 +140,13 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                     "maxRecords is " + maxRecords + ": allowed is 1 and above");
         }
         long timeoutNanos = Waits.nanos(timeout);
-        return pollWith(true, nowNanos -> collect(nowNanos + timeoutNanos, maxRecords));
+        return pollWith(true, nowNanos -> reads.collect(nowNanos + timeoutNanos, maxRecords));
     }
 
     /** Polls records of the partition whose turn it is. */
     List<ConsumerRecord> pollOnePartition(long timeoutNanos, int maxRecords) {
-        return pollWith(false, nowNanos -> awaitRecords(nowNanos + timeoutNanos, maxRecords, true));
+        return pollWith(
+                false, nowNanos -> reads.awaitRecords(nowNanos + timeoutNanos, maxRecords, true));
     }
 
     /** Does what all polls share. {@code reading} gets the present time. */
@@ -173,81 +172,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
     }
 
-    /**
-     * Ends at a change of the assignment, because the listener must not learn of it before the
-     * application has these records.
-     */
-    private List<ConsumerRecord> collect(long deadlineNanos, int maxRecords) {
-        List<ConsumerRecord> records = new ArrayList<>(awaitRecords(deadlineNanos, 1, true));
-        if (records.isEmpty() || repeatsAbortedInput()) {
-            return records;
-        }
-        int share = Math.max(1, maxRecords / Math.max(1, assignment().size()));
-        long bytes = RecordBytes.of(records);
-        while (records.size() < maxRecords
-                && bytes < RecordBytes.FULL_LIST
-                && !woken
-                && !closed
-                && !positions.hasChange()) {
-            Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
-            List<ConsumerRecord> more;
-            try {
-                more = deliver(read(left, Math.min(share, maxRecords - records.size()), true));
-            } catch (TaffrailException e) {
-                break; // the next poll throws it. Now it would lose records that count as delivered
-            }
-            if (more.isEmpty() && left.isNegative()) {
-                break;
-            }
-            records.addAll(more);
-            bytes += RecordBytes.of(more);
-        }
-        if (records.size() < maxRecords && woken) {
-            woken = false; // else it would also end all later lists of a backlog
-        }
-        Set<PartitionRef> lost = positions.newlyLost();
-        records.removeIf(record -> lost.contains(record.partitionRef()));
-        return records;
-    }
-
-    private List<ConsumerRecord> awaitRecords(
-            long deadlineNanos, int maxRecords, boolean onePartition) {
-        while (true) {
-            outputs.throwLoss();
-            membership.throwFailure();
-            positions.takeChange().ifPresent(this::follow);
-            if (closed) {
-                return List.of();
-            }
-            long waitNanos = Math.min(GAP_CHECK_NANOS, deadlineNanos - System.nanoTime());
-            List<ConsumerRecord> records =
-                    deliver(read(Duration.ofNanos(waitNanos), maxRecords, onePartition));
-            if ((records.isEmpty() || isGapCheckDue()) && readerAssignment.passGaps()) {
-                commits.commitSoon();
-            }
-            if (!records.isEmpty()) {
-                return records;
-            }
-            if (woken) {
-                woken = false;
-                return records;
-            }
-            if (closed || deadlineNanos - System.nanoTime() <= 0) {
-                return records;
-            }
-        }
-    }
-
-    /** Limits the checks of a busy member, because each looks at all its partitions. */
-    private boolean isGapCheckDue() {
-        long nowNanos = System.nanoTime();
-        boolean due = nowNanos - gapsCheckedNanos >= GAP_CHECK_NANOS;
-        gapsCheckedNanos = due ? nowNanos : gapsCheckedNanos;
-        return due;
-    }
-
     private void requireOpen() {
-        if (closed) {
+        if (reads.isClosed()) {
             throw new IllegalStateException("the consumer is closed");
         }
     }
@@ -257,35 +183,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         if (left) {
             throw new IllegalStateException("the consumer is closed");
         }
-    }
-
-    /** Reads with the consumer of {@code client.fetch}. Handles failures that will pass. */
-    private List<ConsumerRecord> read(Duration timeout, int maxRecords, boolean onePartition) {
-        try {
-            return reader.poll(timeout, maxRecords, onePartition || repeatsAbortedInput());
-        } catch (TaffrailException e) {
-            if (e.is(LogError.UNKNOWN_TOPIC)) {
-                readerAssignment.pauseUnknownTopics();
-            } else if (!e.retriable() || e.is(LogError.BAD_CREDENTIALS)) {
-                throw e;
-            }
-            return List.of();
-        }
-    }
-
-    /**
-     * Returns whether a poll must not mix partitions. Otherwise an input that always fails would
-     * abort the records of the others each time.
-     */
-    private synchronized boolean repeatsAbortedInput() {
-        return readerAssignment.readsAgain(
-                transactions.map(TransactionInput::aborted).orElse(List.of()));
-    }
-
-    private synchronized List<ConsumerRecord> deliver(List<ConsumerRecord> records) {
-        List<ConsumerRecord> granted = readerAssignment.deliver(records);
-        transactions.ifPresent(input -> readerAssignment.note(granted, input));
-        return granted;
     }
 
     GroupMembership membership() {
@@ -306,6 +203,10 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     GroupCommits commits() {
         return commits;
+    }
+
+    Optional<TransactionInput> transactions() {
+        return transactions;
     }
 
     public String groupId() {
@@ -338,39 +239,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             throw new IllegalStateException(
                     "this consumer's records are committed by its transactional producer, so it"
                             + " cannot commit or seek; abort the transaction to get them again");
-        }
-    }
-
-    /** Reads what is assigned now, and informs the application. */
-    private void follow(MemberPositions.Assignment now) {
-        Assignments.Change change = readerAssignment.follow(now);
-        try {
-            inform(change.lost(), change.revoked(), now.revoked());
-        } finally {
-            if (!readerAssignment.unannounced().isEmpty()) {
-                positions.lookAgain(); // so that no record comes before the listener's seek
-            }
-        }
-    }
-
-    private void inform(
-            Set<PartitionRef> lost,
-            Set<PartitionRef> newlyRevoked,
-            List<GrantedPosition> toRelease) {
-        AssignmentListener listener = settings.listener();
-        try {
-            if (!lost.isEmpty()) {
-                listener.onLost(lost);
-            }
-            if (!newlyRevoked.isEmpty()) {
-                listener.onRevoked(newlyRevoked);
-            }
-        } finally {
-            positions.announced(toRelease);
-        }
-        if (!readerAssignment.unannounced().isEmpty() && !left) {
-            listener.onAssigned(new LinkedHashSet<>(readerAssignment.unannounced()));
-            readerAssignment.announced();
         }
     }
 
@@ -487,19 +355,18 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     @Override
     public synchronized ConsumerStats stats() {
-        return statistics.of(!closed && membership.mayProcess(), lastFailure(), processedCount);
+        return statistics.of(
+                !reads.isClosed() && membership.mayProcess(), lastFailure(), processedCount);
     }
 
     @Override
     public void wakeup() {
-        woken = true;
-        reader.wakeup();
+        reads.wakeup();
     }
 
     @Override
     public void close() {
-        closed = true;
-        reader.wakeup();
+        reads.close();
         synchronized (polling) { // waits until poll or another close has returned
             if (finishing) {
                 return;
@@ -507,7 +374,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             finishing = true;
             boolean interrupted = Thread.interrupted(); // else the last commit would not be awaited
             try {
-                finish();
+                listener.revokeAll();
             } finally {
                 left = true;
                 lastCommits.leave();
@@ -520,14 +387,6 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                 }
             }
             outputs.throwNewLoss();
-        }
-    }
-
-    /** Gives the application a chance to commit. */
-    private void finish() {
-        Set<PartitionRef> partitions = readerAssignment.assignedInOrder();
-        if (!partitions.isEmpty()) {
-            settings.listener().onRevoked(partitions);
         }
     }
 }
