@@ -232,7 +232,8 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
             nanos = accounts.of(caller).throttle().admit(rate, bytes, isPaced);
         } catch (RefusedException e) {
             ParsedRequest.discard(request);
-            refuse(e.failure());
+            report(e.failure());
+            endAfterWrites(e.failure());
             return;
         }
         first = false;

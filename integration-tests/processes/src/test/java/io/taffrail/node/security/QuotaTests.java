@@ -12,6 +12,7 @@ import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OpenWriterRequest;
+import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
@@ -35,6 +36,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -162,6 +165,25 @@ public abstract class QuotaTests {
                 .alterAccess(AccessChange.set(Quota.none(NamePattern.parse("token:debtor"))))
                 .join();
         assertThat(Calls.append(channel, "debtor", 1).getPlaces(0).getOffset()).isEqualTo(1);
+    }
+
+    /** A producer without idempotence would store an unanswered write again. */
+    @Test
+    void answersTheWritesOfAStreamBeforeItRefusesTheNextOne() throws Exception {
+        ManagedChannel channel = node.channel(limited("streamer", 1000, 0, 0));
+        node.admin().alterTopicConfig("streamer", Map.of("flush", "commit"), Set.of()).join();
+        var produce = LogServiceGrpc.newBlockingV2Stub(channel).produce();
+        ProduceRequest.Builder request = ProduceRequest.newBuilder();
+        request.getOpenBuilder().setTopic("streamer");
+        produce.write(request.build());
+        assertThat(produce.read().hasOpened()).isTrue();
+        request.clearOpen().addRecordsBuilder().setValue(ByteString.copyFrom(new byte[40_000]));
+
+        produce.write(request.build());
+        produce.write(request.clearRecords().build());
+
+        assertThat(produce.read().getAcksList()).hasSize(1);
+        assertThat(Calls.refusal(produce::read).error()).isEqualTo(LogError.QUOTA_EXCEEDED);
     }
 
     @Test
