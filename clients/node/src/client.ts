@@ -190,7 +190,10 @@ export class Client implements AsyncDisposable {
     check.name("the group", group);
     check.options(given, WRITER_OPTIONS);
     this.#requireOpen();
-    return new TransactionalProducer(new Writer(this.#connection, group, given, this.#writers));
+    return new TransactionalProducer(
+      new Writer(this.#connection, group, given, this.#writers),
+      this.#producer.failures.addLate,
+    );
   }
 
   /** Returns a member of a group, which shares the partitions with the other members. */

@@ -162,7 +162,13 @@ export class Consumer extends Reader {
     try {
       await this.#member.during(() => {
         [this.#form, this.#inbox.autoCommit, this.#member.listener.maySeek] = ["transactions", false, false];
-        return new Transformer(this.#member, handler, writer, this.#connection).run(options.maxRecords);
+        return new Transformer(
+          this.#member,
+          handler,
+          writer,
+          this.#connection,
+          this.#producer.failures.addLate,
+        ).run(options.maxRecords);
       });
     } finally {
       await Writer.closeBriefly([writer]);

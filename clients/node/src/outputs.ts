@@ -16,7 +16,8 @@ export interface Outputs {
 
 /** Time since some moment, with the first failure of a buffered record in it. */
 interface Period {
-  first?: { topic: string; error: unknown };
+  /** Without a topic, the error itself says what became of the input. */
+  first?: { topic?: string; error: unknown };
   maybeStored?: boolean;
 }
 
@@ -27,13 +28,16 @@ export class BufferedFailures {
   /** Ends when a flush rejects. */
   #unflushed: Period = {};
 
-  add(topic: string, error: unknown): void {
+  add(topic: string | undefined, error: unknown): void {
     for (const period of [this.#current, this.#unflushed]) {
       period.first ??= { topic, error };
       period.maybeStored ||= error instanceof TaffrailError && error.maybeStored;
     }
     this.#current = {};
   }
+
+  /** Notes a send that has missed the commit of its transaction. */
+  readonly addLate = (error: TaffrailError): void => this.add(undefined, error);
 
   /** Waits, and throws the first failure since the last flush. Flushes that overlap throw the same one. */
   async flush(settled: Promise<void>): Promise<void> {
@@ -53,10 +57,9 @@ export class BufferedFailures {
   }
 }
 
-function lossOf(
-  topic: string,
-  { details, code, reason, metadata, maybeStored }: TaffrailError,
-): TaffrailError {
+function lossOf(topic: string | undefined, error: TaffrailError): TaffrailError {
+  if (topic === undefined) return error;
+  const { details, code, reason, metadata, maybeStored } = error;
   const what = `buffered records for topic ${topic} have failed, so the input is not committed and will be repeated`;
   const message = `${what}: ${details}. To handle such a failure yourself, use sendAndWait`;
   return new TaffrailError(message, code, reason, metadata, maybeStored);

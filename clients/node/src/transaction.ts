@@ -4,7 +4,7 @@ import { hasPromises } from "./attempt.js";
 import { MAX_MESSAGE_BYTES } from "./channel.js";
 import * as check from "./checks.js";
 import { prepare } from "./codec.js";
-import { asFailure } from "./errors.js";
+import { asFailure, TaffrailError } from "./errors.js";
 import { NewRecordSchema } from "./generated/taffrail/v1/log_service_pb.js";
 import { type TopicRecords, TopicRecordsSchema } from "./generated/taffrail/v1/transaction_service_pb.js";
 import { Log } from "./log.js";
@@ -14,11 +14,16 @@ import { type Output, tooLarge, type Writer } from "./writer.js";
 
 const MAX_OPEN_SPANS = 10_000;
 
+/** Receiver of a send that has missed the commit of its transaction. Its caller may be a promise that nobody awaits. */
+export type OnLate = (error: TaffrailError) => void;
+
 /** Buffer of records that are committed together. */
 export class Transaction {
   readonly #records: TopicRecords[] = [];
   readonly #spans: SendSpan[] = [];
   #log = new Log(console.warn); // `run` sets that of the client
+  /** Set once the handler has returned, unless nothing is to be committed. */
+  #onLate?: OnLate;
   #trace?: TraceHeaders;
   #size = 0;
   #failure?: Error;
@@ -27,8 +32,7 @@ export class Transaction {
 
   /** Copies a record into the transaction. If that throws, the transaction cannot be committed. */
   send(topic: string, record: NewRecord, given: { partition?: number } = {}): void {
-    if (this.#ended)
-      throw new Error("the transaction has ended without this record: await all work inside its handler");
+    if (this.#ended) throw this.#late(topic);
     try {
       check.name("the topic", topic);
       check.options(given, { partition: check.index });
@@ -72,12 +76,21 @@ export class Transaction {
     this.#aborted = true;
   }
 
+  #late(topic: string): TaffrailError {
+    const outcome = this.#onLate ? ", and may be committed with its input" : "";
+    const message = `the transaction has ended before a record for topic ${topic}${outcome}: await all work inside its handler`;
+    const error = new TaffrailError(message, "FAILED_PRECONDITION");
+    this.#onLate?.(error);
+    return error;
+  }
+
   /**
    * Commits the records that the function sends, unless it aborts. Resolves with whether they are committed.
    * @internal
    */
   static async run(
     log: Log,
+    onLate: OnLate,
     fill: (transaction: Transaction) => unknown,
     commit: (output: Output) => Promise<boolean>,
   ): Promise<boolean> {
@@ -85,18 +98,19 @@ export class Transaction {
     transaction.#log = log;
     let failure: string | undefined;
     try {
-      const output = await transaction.#collect(fill);
+      const output = await transaction.#collect(fill, onLate);
       if (!output || !(await commit(output))) failure = "TRANSACTION_ABORTED";
       return !failure;
     } catch (error) {
       failure = asFailure(error).reason;
+      if (!asFailure(error).maybeStored) transaction.#onLate = undefined;
       throw error;
     } finally {
       transaction.#spans.forEach((span) => span.end(failure));
     }
   }
 
-  async #collect(fill: (transaction: Transaction) => unknown): Promise<Output | undefined> {
+  async #collect(fill: (transaction: Transaction) => unknown, onLate: OnLate): Promise<Output | undefined> {
     try {
       const result = check.hasRun(await fill(this));
       if (hasPromises(result)) await Promise.all(result as unknown[]); // they may still send
@@ -105,6 +119,7 @@ export class Transaction {
     }
     if (this.#aborted) return undefined;
     if (this.#failure) throw this.#failure;
+    this.#onLate = onLate;
     return { records: this.#records, trace: this.#trace };
   }
 }
@@ -112,10 +127,12 @@ export class Transaction {
 /** Producer that writes records to several partitions: all of them, or none. */
 export class TransactionalProducer implements AsyncDisposable {
   readonly #writer: Writer;
+  readonly #onLate: OnLate;
   #last: Promise<unknown> = Promise.resolve();
 
   /** @internal */
-  constructor(writer: Writer) {
+  constructor(writer: Writer, onLate: OnLate) {
+    this.#onLate = onLate;
     this.#writer = writer;
   }
 
@@ -135,7 +152,7 @@ export class TransactionalProducer implements AsyncDisposable {
   async transaction(fill: (transaction: Transaction) => unknown): Promise<void> {
     check.callback("the body of a transaction", fill);
     this.#writer.requireOpen();
-    await Transaction.run(this.#writer.log, fill, async (output) => {
+    await Transaction.run(this.#writer.log, this.#onLate, fill, async (output) => {
       await this.#inTurn(() =>
         output.records.length > 0 ? this.#writer.commit(output) : this.#writer.takeName(),
       );

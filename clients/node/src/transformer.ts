@@ -5,7 +5,7 @@ import { Gatherer } from "./gatherer.js";
 import type { Chunk } from "./holding.js";
 import type { Member } from "./member.js";
 import type { ConsumedRecord } from "./records.js";
-import { Transaction } from "./transaction.js";
+import { type OnLate, Transaction } from "./transaction.js";
 import type { Writer } from "./writer.js";
 
 export type TransactionHandler = (transaction: Transaction, records: ConsumedRecord[]) => unknown;
@@ -17,6 +17,7 @@ export class Transformer {
     private readonly handler: TransactionHandler,
     private readonly writer: Writer,
     private readonly connection: Connection,
+    private readonly onLate: OnLate,
   ) {}
 
   async run(maxRecords?: number): Promise<void> {
@@ -54,6 +55,10 @@ export class Transformer {
     const warning = "a commit failed, so the consumer continues at the group's position";
     return Transaction.run(
       subscription.log,
+      (error) => {
+        this.onLate(error);
+        subscription.fail(error); // no further commit may come to find it
+      },
       (transaction) => calls.run((records) => this.handler(transaction, records), input),
       async (output) => {
         await subscription.outputsStored(); // the handler may also have used the client's `send`

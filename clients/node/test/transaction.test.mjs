@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { connect, TaffrailError, TransactionalProducer } from "taffrail";
 import { Connection } from "../build/connection.js";
 import { Writer } from "../build/writer.js";
+import { node, scene, until } from "./support.mjs";
 
-const node = process.env.TAFFRAIL_TEST_NODE;
 const unavailable = new TaffrailError("", "UNAVAILABLE");
 const sendOne = (tx) => tx.send("t", { value: "a" });
 
@@ -151,4 +151,34 @@ test("a transaction commits only the records that its handler got", { skip: !nod
   await assert.rejects(run(0), RangeError);
   await run(2);
   assert.equal((await client.describeGroup(topic)).partitions[0].position.position.offset, 2n);
+});
+
+test("a late send ends an idle loop, whoever catches its error", { skip: !node }, async (t) => {
+  const { client, consume, committed } = await scene(t);
+  const isCommitted = until(async () => (await committed().catch(() => 0)) === 3);
+  const loop = consume().runTransactions((tx) => void isCommitted.then(() => sendOne(tx)).catch(() => {}));
+  await assert.rejects(loop, /may be committed with its input: await all work/);
+  await assert.rejects(client.flush(), /await all work/);
+});
+
+test("a late send keeps other consumers of the client from committing", { skip: !node }, async (t) => {
+  const { client, topic, consume, committed } = await scene(t);
+  const [producer, consumer] = [client.transactionalProducer(`${topic}-writer`), consume()];
+  const loop = consumer.process(async () => {
+    let kept;
+    await producer.transaction((tx) => void (kept = tx));
+    assert.throws(() => sendOne(kept));
+    consumer.stop();
+  });
+  await assert.rejects(loop, /await all work/);
+  assert.equal(await committed(), 0);
+  await assert.rejects(client.flush(), /await all work/);
+});
+
+test("a send after an abort loses nothing", { skip: !node }, async (t) => {
+  const { client, topic } = await scene(t);
+  let kept;
+  await client.transactionalProducer(topic).transaction((tx) => (kept = tx).abort());
+  assert.throws(() => sendOne(kept), /has ended/);
+  await client.flush();
 });

@@ -1,11 +1,13 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tests the outcomes of commits with a scripted connection, and the API against a node."""
 
+import asyncio
 import os
 import unittest
 import uuid
 
 import taffrail
+import taffrail.aio
 from taffrail import TaffrailError
 from taffrail._latest import Searches
 from taffrail._transactions import Transaction, Writer
@@ -42,7 +44,7 @@ class OutcomeTest(unittest.TestCase):
 
     def outcome(self, *answers):
         self.connection = ScriptedConnection(*answers)
-        self.writer = Writer(self.connection, api.OpenWriterRequest(), None, set())
+        self.writer = Writer(self.connection, api.OpenWriterRequest(), None, set(), self.fail)
         return self.commit()
 
     def test_closing_the_writer_tells_the_outcome(self):
@@ -57,7 +59,7 @@ class OutcomeTest(unittest.TestCase):
 
     def test_a_named_producer_keeps_its_instance_id(self) -> None:
         connection = ScriptedConnection(SILENCE, SILENCE, SILENCE)
-        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, set())
+        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, set(), self.fail)
         self.commit()
         self.commit()
         first, *_, last = connection.requests
@@ -68,7 +70,7 @@ class OutcomeTest(unittest.TestCase):
         closed = api.CloseWriterResponse()
         connection = ScriptedConnection(SILENCE, closed, closed)
         registry: set[Writer] = set()
-        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, registry)
+        self.writer = Writer(connection, api.OpenWriterRequest(name="n"), None, registry, self.fail)
         self.commit()
         for writer in list(registry):
             run(writer.close())
@@ -101,6 +103,25 @@ class TransactionsTest(unittest.TestCase):
         with producer.transaction() as tx:
             tx.send(self.topic, "small")
         self.assertEqual(b"small", next(iter(self.client.read(self.topic))).value)
+
+    def test_a_send_of_a_forgotten_task_ends_the_loop(self):
+        async def forward(tx):
+            await asyncio.sleep(0)
+            self.assertRaises(RuntimeError, tx.send, self.topic, "late")
+
+        async def main():
+            client = await taffrail.aio.connect(NODE)
+            consumer = client.consume(self.topic, self.topic, auto_commit=False)
+            producer = client.transactional_producer(consumer)
+            with self.assertRaisesRegex(TaffrailError, "may be committed with its input"):
+                async for _ in consumer:
+                    async with producer.transaction() as tx:
+                        asyncio.create_task(forward(tx))
+            with self.assertRaisesRegex(TaffrailError, "finish all work"):
+                await client.close()
+
+        self.client.send_and_wait(self.topic, "a")
+        asyncio.run(asyncio.wait_for(main(), 60))
 
     def test_a_missing_topic_is_named_as_the_reason(self):
         producer = self.client.transactional_producer(self.topic)

@@ -35,6 +35,8 @@ class Outputs:
                 f"buffered records for topic {batch.topic} have failed, so the input is not "
                 f"committed and will be repeated: {error.message}. To handle such a failure "
                 "yourself, use send_and_wait"
+                if batch.topic
+                else f"an output is lost, so further input is not committed: {error.message}"
             )
             self.loss = TaffrailError(
                 message, error.code, error.reason, error.metadata, batch.maybe_stored

@@ -128,7 +128,7 @@ class Session:
             source = group._subscription
             source.use_transactions()
             terms.group_id = source.terms.membership.group_id
-        return Writer(self.connection, terms, source, self._writers)
+        return Writer(self.connection, terms, source, self._writers, self.producer.lose)
 
     @contextlib.contextmanager
     def worker(

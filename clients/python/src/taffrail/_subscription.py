@@ -136,10 +136,10 @@ class Subscription:
 
     def require_outputs(self) -> Steps[None]:
         """Waits for the buffered records. Raises, and ends the loop, after a loss."""
-        if not (self.group and self.outputs.is_used()):
+        if not (self.group and (self.outputs.is_used() or self.outputs.review())):
             return
         if loss := (yield from result_of(in_thread(self.outputs.wait))):
-            self._on_loss(loss)
+            self.on_loss(loss)
             self.raise_failure()
 
     def require_last_outputs(self) -> Steps[None]:
@@ -316,7 +316,7 @@ class Subscription:
                 failures += 1
                 self._disconnect(error)
                 if self.group and (loss := self.outputs.review()):  # no commit would find it
-                    self._on_loss(loss)
+                    self.on_loss(loss)
                 has_warned = has_warned or self._warn_if_expired()
                 self.over.wait(backoff(failures, error))
             except Exception as bug:  # the application must not wait for a thread that has ended
@@ -389,7 +389,7 @@ class Subscription:
             self.inbox.connect(requests.put)
             self._opened, self._is_answered = time.monotonic(), False
             method = GroupServiceStub(channel).Consume
-            due = after_outputs(requests, self.outputs, self._on_loss)
+            due = after_outputs(requests, self.outputs, self.on_loss)
             call = self._call = method(due, metadata=self.connection.headers)
         try:
             for response in call:
@@ -398,7 +398,7 @@ class Subscription:
         finally:
             requests.put(None)
 
-    def _on_loss(self, error: TaffrailError) -> None:
+    def on_loss(self, error: TaffrailError) -> None:
         with self.lock:
             if not self.loss:
                 self.inbox.warnings.append(f"stops: {error}")

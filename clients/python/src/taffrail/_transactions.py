@@ -5,6 +5,7 @@ import contextlib
 import secrets
 import threading
 import time
+from collections.abc import Callable
 from datetime import datetime
 from types import EllipsisType
 from typing import Any
@@ -35,6 +36,7 @@ class Transaction:
         self._is_traced = _tracing.is_set_up()
         self._open_spans: list[OnDelivery] = []
         self._trace: Metadata = ()
+        self._on_late: Callable[[TaffrailError], None] | None = None  # set by its commit
 
     def send(
         self,
@@ -51,7 +53,7 @@ class Transaction:
     ) -> None:
         """Adds a record. It never waits, so it is no coroutine with asyncio either."""
         if self._request is None:
-            raise RuntimeError("the transaction has ended: send inside its `with` block")
+            raise self._late(topic)
         if deliver_at is not None or deliver_after is not None:
             headers = with_due_time(headers, due_time(deliver_at, deliver_after))
         record = prepare(_json.value_of(value, json), key, headers, timestamp_ms)
@@ -76,6 +78,17 @@ class Transaction:
             self._trace = _tracing.choose(self._trace, encoded)
         entries[-1].records.add(key=key, value=value, headers=encoded, timestamp_ms=time_ms)
 
+    def _late(self, topic: str) -> RuntimeError:
+        """Reports a record that has missed the commit, because its task may never be awaited."""
+        outcome = ", and may be committed with its input" if self._on_late else ""
+        message = (
+            f"the transaction has ended before a record for topic {topic}{outcome}: "
+            "finish all work inside its `with` block"
+        )
+        if self._on_late:
+            self._on_late(TaffrailError(message, "FAILED_PRECONDITION"))
+        return RuntimeError(message)
+
     def _end_spans(self, error: TaffrailError | None) -> None:
         for end_span in self._open_spans:
             end_span(None, error)
@@ -98,6 +111,7 @@ class Writer:
         terms: api.OpenWriterRequest,
         source: Subscription | None,
         registry: set[Writer],
+        lose: Callable[[TaffrailError], None],
     ) -> None:
         self._connection = connection
         self._line = Line(connection)
@@ -106,6 +120,7 @@ class Writer:
             terms.instance_id = secrets.randbits(63) | 1
         self._source = source
         self._registry = registry
+        self._lose = lose
         self._lock = threading.Lock()  # held during calls, because each number is for one request
         self._writer: api.Writer | None = None
         self._holder: api.Writer | None = None  # has the name, even after an abort
@@ -123,6 +138,7 @@ class Writer:
 
     def commit(self, transaction: Transaction) -> Steps[None]:
         Process.require(self._connection.forks)
+        transaction._on_late = self._on_late
         request = transaction._end()
         spans = self._source.spans() if self._source else []
         request.positions.extend(span.to_proto() for span in spans)
@@ -134,12 +150,19 @@ class Writer:
                 yield from _await_outputs(self._source)
             yield from result_of(in_thread(lambda: self._commit(request, transaction._trace)))
         except BaseException as error:  # also a cancellation: under new grants, any outcome is safe
+            if isinstance(error, TaffrailError) and not error.maybe_stored:
+                transaction._on_late = None
             self._rewind()
             transaction._end_spans(error if isinstance(error, TaffrailError) else _ABORTED)
             raise
         if self._source:
             self._source.transacted(spans)
         transaction._end_spans(None)
+
+    def _on_late(self, error: TaffrailError) -> None:
+        self._lose(error)
+        if self._source:  # no further commit may come to find it
+            self._source.on_loss(self._source.outputs.review() or error)
 
     def abort(self, transaction: Transaction) -> None:
         transaction._end()
