@@ -9,6 +9,7 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.CommitRequest;
@@ -30,7 +31,6 @@ import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.api.v1.ResetQueueRequest;
-import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.backup.BackupPlan;
 import io.taffrail.broker.coordinator.calls.GroupFigures;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
@@ -123,12 +123,11 @@ final class HoldScenarioTest {
         await("health names the queue again", () -> health().contains("holds back topic mail"));
         assertThat(logStart("mail")).isZero();
 
-        call(() ->
-                queues().resetQueue(
-                                ResetQueueRequest.newBuilder()
-                                        .setQueue(QUEUE)
-                                        .setTo(StartPosition.newBuilder().setLastRecords(1))
-                                        .build()));
+        ResetQueueRequest.Builder reset = ResetQueueRequest.newBuilder().setQueue(QUEUE);
+        reset.getToBuilder().setAnchor(Anchor.ANCHOR_LATEST);
+        call(() -> queues().resetQueue(reset.build()));
+        reset.getToBuilder().setLastRecords(1);
+        call(() -> queues().resetQueue(reset.build()));
         await("the finished jobs go", () -> logStart("mail") == 2);
 
         call(() -> queues().deleteQueue(DeleteQueueRequest.newBuilder().setQueue(QUEUE).build()));
