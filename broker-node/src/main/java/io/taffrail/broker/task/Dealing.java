@@ -6,13 +6,13 @@ import io.taffrail.broker.task.Worker.Seat;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableSet;
 import java.util.Optional;
-import java.util.Set;
-import java.util.TreeSet;
+import java.util.PriorityQueue;
+import java.util.Queue;
 
 /** Decisions on which worker gets which task (Q2, Q4, Q6, Q14, Q17). */
 final class Dealing {
@@ -81,14 +81,27 @@ final class Dealing {
         if (!workers.all().isEmpty() && !table.controls().paused()) {
             scheduling.openDue();
         }
-        Map<Worker, Hand> hands = hands();
+        workers.forgetUnreceivedLosses();
         endWithholding(nowMs);
-        reservations.fulfilled(nowMs).forEach(lane -> giveReserved(lane, hands, nowMs));
+        List<Lane> fulfilled = reservations.fulfilled(nowMs);
+        // Most calls have no task to give, and each waiting worker causes one every few seconds.
+        Map<Worker, Hand> hands = fulfilled.isEmpty() && !hasTask() ? new HashMap<>() : hands();
+        fulfilled.forEach(lane -> giveReserved(lane, hands, nowMs));
         fill(hands.values(), nowMs);
         inherited.prune();
         reservations.renew(nowMs);
+        return answer(hands, nowMs);
+    }
+
+    /** Returns whether a task is ready, or can be opened. */
+    private boolean hasTask() {
+        return table.readyCount() > 0 || table.readySuspectCount() > 0 || feeding.canOpenNext();
+    }
+
+    private List<Delivery> answer(Map<Worker, Hand> hands, long nowMs) {
         List<Delivery> deliveries = new ArrayList<>();
-        for (Seat seat : List.copyOf(workers.polling())) {
+        List<Seat> answered = new ArrayList<>();
+        for (Seat seat : workers.polling()) {
             Worker worker = seat.worker;
             Poll poll = seat.poll;
             Hand hand = hands.get(worker);
@@ -113,9 +126,10 @@ final class Dealing {
                                 idle,
                                 isReserved));
                 seat.unannounced.clear();
-                workers.endPoll(seat);
+                answered.add(seat);
             }
         }
+        answered.forEach(workers::endPoll);
         return deliveries;
     }
 
@@ -123,7 +137,6 @@ final class Dealing {
     private Map<Worker, Hand> hands() {
         Map<Worker, Hand> hands = new LinkedHashMap<>();
         for (Seat seat : workers.polling()) {
-            workers.forgetLostAfter(seat.worker, seat.poll.received());
             if (hasRoom(seat)
                     && seat.worker.held.higherKey(seat.poll.received()) == null
                     && inherited.limitOf(seat.worker).isEmpty()) {
@@ -191,13 +204,13 @@ final class Dealing {
      * Gives each task to the worker that has the fewest, and among those to the longest waiting.
      */
     private void fill(Collection<Hand> hands, long nowMs) {
-        NavigableSet<Hand> open = new TreeSet<>(Hand.LEAST_LOADED);
+        Queue<Hand> open = new PriorityQueue<>(Hand.LEAST_LOADED);
         hands.stream().filter(hand -> hasRoom(hand.seat)).forEach(open::add);
-        while (!open.isEmpty() && throttle.allowsATask()) {
-            Task task = nextFor(open.first().seat.worker);
+        while (!open.isEmpty() && throttle.allowsATask() && hasTask()) {
+            Task task = nextFor(open.element().seat.worker);
             if (task == null) {
                 if (feeding.openNext().isEmpty()) {
-                    open.pollFirst();
+                    open.remove();
                 }
             } else if (workers.isCrowdedBy(task)) {
                 table.withhold(task, nowMs);
@@ -205,6 +218,7 @@ final class Dealing {
                 offer(task, open, nowMs);
             }
         }
+        isTurnOfACursor &= hasTask();
     }
 
     /**
@@ -221,22 +235,24 @@ final class Dealing {
         return unread.orElse(task);
     }
 
-    private void offer(Task task, NavigableSet<Hand> open, long nowMs) {
-        for (Hand hand : open) {
-            if (hand.accepts(task)) {
-                give(task, hand, open, nowMs);
-                return;
-            }
+    private void offer(Task task, Queue<Hand> open, long nowMs) {
+        Optional<Hand> taker =
+                open.element().accepts(task)
+                        ? Optional.of(open.element())
+                        : open.stream().filter(hand -> hand.accepts(task)).min(Hand.LEAST_LOADED);
+        if (taker.isPresent()) {
+            give(task, taker.get(), open, nowMs);
+            return;
         }
         table.refuse(
                 task,
                 grants.next(),
                 "the record has %d bytes, but the worker accepts only %d"
-                        .formatted(task.record.bytes(), open.first().seat.poll.maxBytes()));
+                        .formatted(task.record.bytes(), open.element().seat.poll.maxBytes()));
     }
 
     /** Adds a task to a hand if it fits. A full hand leaves {@code open}. */
-    private void give(Task task, Hand hand, Set<Hand> open, long nowMs) {
+    private void give(Task task, Hand hand, Queue<Hand> open, long nowMs) {
         open.remove(hand); // before its load changes its place in the order
         hand.bytes += task.record.bytes();
         if (hand.bytes > hand.seat.poll.maxBytes()) {
@@ -253,7 +269,7 @@ final class Dealing {
      * the records that are not in memory.
      */
     private List<Dealt> missedTasks(Worker worker, Poll poll) {
-        if (poll.maxTasks() == 0) {
+        if (poll.maxTasks() == 0 || worker.held.isEmpty()) {
             return List.of();
         }
         List<Dealt> tasks = new ArrayList<>();

@@ -104,6 +104,10 @@ final class Feeding {
                 : supply.unmarkedDueMs;
     }
 
+    boolean canOpenNext() {
+        return stocked.stream().anyMatch(supply -> !isBlocked(supply));
+    }
+
     /** Opens one task, in the next lane that has a record and a place for it. */
     Optional<Task> openNext() {
         for (Supply supply : stocked) {

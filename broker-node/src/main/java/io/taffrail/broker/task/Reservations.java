@@ -9,7 +9,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Reservations that this coordinator makes (Q17). They take the commit of a delivery out of the
@@ -124,15 +127,14 @@ final class Reservations {
     private void reserve(Iterator<Lane> lanes, long nowMs) {
         Set<Holder> taken = new HashSet<>();
         reserved.keySet().forEach(lane -> taken.add(lane.reservation().orElseThrow().holder()));
-        Iterator<Worker> free =
+        Queue<Worker> free =
                 workers.all().stream()
                         .filter(worker ->
                                 mayGetATask(worker) && !taken.contains(worker.holder.orElseThrow()))
-                        .sorted(NEXT_IN_TURN)
-                        .iterator();
-        while (lanes.hasNext() && free.hasNext()) {
+                        .collect(Collectors.toCollection(() -> new PriorityQueue<>(NEXT_IN_TURN)));
+        while (lanes.hasNext() && !free.isEmpty()) {
             Lane lane = lanes.next();
-            Worker worker = free.next();
+            Worker worker = free.remove();
             // A new worker keeps its turn, but gets its first task after a commit.
             if (!worker.soleGrant.equals(Grant.NONE)) {
                 reserved.put(lane, nowMs + VALID_MS);

@@ -325,6 +325,13 @@ final class Workers {
         return isProven;
     }
 
+    /** Calls {@link #forgetLostAfter} for each poll. */
+    void forgetUnreceivedLosses() {
+        if (!losers.isEmpty()) {
+            polling.forEach(seat -> forgetLostAfter(seat.worker, seat.poll.received()));
+        }
+    }
+
     /** Frees the room of the lost tasks that the worker has never received. */
     void forgetLostAfter(Worker worker, Grant received) {
         while (worker.lost.higherKey(received) != null) {
