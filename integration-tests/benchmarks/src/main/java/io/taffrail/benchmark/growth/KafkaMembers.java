@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.growth;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,6 +16,7 @@ import org.apache.kafka.clients.consumer.internals.ConsumerProtocol;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData.TopicPartitions;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -44,9 +47,10 @@ final class KafkaMembers implements AutoCloseable {
     /** Creates the topic, starts members, and returns whether they get even shares in time. */
     boolean settle(int count, boolean classic, int pauseMs) throws Exception {
         site.topic(name, partitions);
-        while (threads.size() < count) {
+        // Real members are separate processes, so a busy node does not delay their starts.
+        for (long due = System.nanoTime(); threads.size() < count; due += pauseMs * 1_000_000L) {
+            NANOSECONDS.sleep(due - System.nanoTime());
             threads.add(Thread.startVirtualThread(() -> run(classic)));
-            Thread.sleep(pauseMs);
         }
         return Site.await(() -> {
             var all = loads.values().stream().mapToInt(load -> load).summaryStatistics();
@@ -78,33 +82,50 @@ final class KafkaMembers implements AutoCloseable {
                 .setTopicPartitions(List.of());
     }
 
-    /** Sends heartbeats until the member is fenced. */
+    /**
+     * Sends heartbeats until the member is fenced. Like Kafka's clients, it sends only the fields
+     * that have changed, and acknowledges a new assignment at once.
+     */
     private String join(KafkaWire wire, String id) throws IOException, InterruptedException {
         var request = first(name, id);
+        var owned = request.topicPartitions();
         while (true) {
             var answer = wire.call(request, 1, new ConsumerGroupHeartbeatResponseData());
             if (answer.errorCode() != 0) {
                 Thread.sleep(1_000);
                 if (Errors.forCode(answer.errorCode()).exception() instanceof RetriableException) {
+                    request =
+                            first(name, id)
+                                    .setMemberEpoch(request.memberEpoch())
+                                    .setTopicPartitions(owned);
                     continue;
                 }
                 return id;
             }
-            var before = request.topicPartitions();
-            request.setMemberEpoch(answer.memberEpoch());
-            if (answer.assignment() != null) {
-                request.setTopicPartitions(
-                        answer.assignment().topicPartitions().stream()
-                                .map(topic ->
-                                        new ConsumerGroupHeartbeatRequestData.TopicPartitions()
-                                                .setTopicId(topic.topicId())
-                                                .setPartitions(topic.partitions()))
-                                .toList());
+            var assigned = answer.assignment() == null ? owned : partitionsOf(answer.assignment());
+            request =
+                    new ConsumerGroupHeartbeatRequestData()
+                            .setGroupId(name)
+                            .setMemberId(id)
+                            .setMemberEpoch(answer.memberEpoch());
+            loads.put(wire, assigned.stream().mapToInt(topic -> topic.partitions().size()).sum());
+            if (assigned.equals(owned)) {
+                Thread.sleep(answer.heartbeatIntervalMs());
+            } else {
+                owned = assigned;
+                request.setTopicPartitions(owned);
             }
-            var owned = request.topicPartitions();
-            loads.put(wire, owned.stream().mapToInt(topic -> topic.partitions().size()).sum());
-            Thread.sleep(owned.equals(before) ? answer.heartbeatIntervalMs() : 0);
         }
+    }
+
+    private static List<TopicPartitions> partitionsOf(
+            ConsumerGroupHeartbeatResponseData.Assignment assignment) {
+        return assignment.topicPartitions().stream()
+                .map(topic ->
+                        new TopicPartitions()
+                                .setTopicId(topic.topicId())
+                                .setPartitions(topic.partitions()))
+                .toList();
     }
 
     /** Takes part in one generation, and returns the member's id for the next. */
@@ -126,7 +147,7 @@ final class KafkaMembers implements AutoCloseable {
                                 .setMetadata(topics));
         var joined = wire.call(join, 5, new JoinGroupResponseData());
         if (joined.errorCode() != 0) {
-            Thread.sleep(100);
+            Thread.sleep(joined.errorCode() == Errors.MEMBER_ID_REQUIRED.code() ? 0 : 100);
             return joined.errorCode() == Errors.UNKNOWN_MEMBER_ID.code()
                     ? ""
                     : id.isEmpty() ? joined.memberId() : id;

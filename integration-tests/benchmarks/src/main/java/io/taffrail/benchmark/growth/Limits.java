@@ -256,14 +256,18 @@ final class Limits {
     private static boolean settle() throws Exception {
         double classic = 0;
         double consumer = 0;
-        // The classic protocol works in rounds of 3 s, so the last start falls into each third.
         for (int pauseMs : new int[] {19, 22, 24}) {
-            classic += secondsToSettle(true, pauseMs) / 3;
-            consumer += secondsToSettle(false, pauseMs) / 3;
+            double ofClassic = secondsToSettle(true, pauseMs);
+            double ofConsumer = secondsToSettle(false, pauseMs);
+            System.out.printf(
+                    "  last start after %.2f s: consumer %.2f s, classic %.2f s%n",
+                    399 * pauseMs / 1e3, ofConsumer, ofClassic);
+            classic += ofClassic / 3;
+            consumer += ofConsumer / 3;
         }
         return report(
                 Double.isFinite(classic) && consumer <= classic,
-                "settle: %.1f s with group.protocol=consumer, %.1f s with classic",
+                "settle: %.2f s with group.protocol=consumer, %.2f s with classic",
                 consumer,
                 classic);
     }
