@@ -266,8 +266,7 @@ public final class Coordinator {
             keeper.requireRoom(growth);
         }
         Beat.Answer answer = group.consumers.heartbeat(nowMs(), beat, topics);
-        if (answer.verdict() != Verdict.NONE
-                || (beat.epoch() >= 0 && answer.assignment().isEmpty())) {
+        if (answer.revision() <= group.confirmedRevision) {
             return completedFuture(answer);
         }
         return (group.consumers.isUnused()

@@ -43,6 +43,9 @@ final class HostedGroup {
     /** Store that has not begun, and so will have all changes until then. Null if there is none. */
     CompletableFuture<?> nextStore;
 
+    /** Revision of {@link #consumers} whose store the cluster has confirmed. */
+    long confirmedRevision;
+
     long storedRevision;
     long storedMs = Long.MIN_VALUE / 2;
     long lease; // 0 until it is granted

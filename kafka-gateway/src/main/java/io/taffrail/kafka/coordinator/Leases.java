@@ -98,23 +98,26 @@ record Leases(String holder, Function<Membership.View, LeaseGroupRequest.Builder
         return group.nextStore;
     }
 
-    private CompletableFuture<LeaseGroupResponse> storeNow(HostedGroup group, Caller caller) {
+    private CompletableFuture<Void> storeNow(HostedGroup group, Caller caller) {
         group.nextStore = null;
         group.storedMs = LeaseKeeper.nowMs();
         group.storedRevision = group.revision();
-        CompletableFuture<LeaseGroupResponse> stored =
+        long revision = group.consumers.revision();
+        CompletableFuture<Void> stored =
                 caller.callPatiently(
-                        GroupServiceGrpc.getLeaseGroupMethod(), requestWithHandover(group).build());
+                                GroupServiceGrpc.getLeaseGroupMethod(),
+                                requestWithHandover(group).build())
+                        .thenRun(() -> group.confirmedRevision = revision);
         group.stored = stored;
         return stored;
     }
 
     private LeaseGroupRequest.Builder requestWithHandover(HostedGroup group) {
+        Membership.View view = group.members().view();
         LeaseGroupRequest.Builder request =
-                requestFor(group)
+                requestFor(group, view)
                         .setHandoverVersion(group.revision())
                         .setGeneration(group.generation());
-        Membership.View view = group.members().view();
         ByteString state = Handovers.write(view);
         if (state.size() > Handovers.MAX_BYTES) {
             LOG.warn(
@@ -127,7 +130,10 @@ record Leases(String holder, Function<Membership.View, LeaseGroupRequest.Builder
     }
 
     private LeaseGroupRequest.Builder requestFor(HostedGroup group) {
-        Membership.View view = group.members().view();
+        return requestFor(group, group.members().view());
+    }
+
+    private LeaseGroupRequest.Builder requestFor(HostedGroup group, Membership.View view) {
         group.reported = view.state();
         return report.apply(view)
                 .setGroupId(group.id)

@@ -35,14 +35,16 @@ public record Beat(
      * Answer to a heartbeat.
      *
      * @param assignment empty if the member knows it
+     * @param revision that of the group which must be stored before the answer is sent (N2)
      */
     public record Answer(
             Verdict verdict,
             int epoch,
             int intervalMs,
-            Optional<Set<Subscription.Partition>> assignment) {
+            Optional<Set<Subscription.Partition>> assignment,
+            long revision) {
         public static Answer refusal(Verdict verdict) {
-            return new Answer(verdict, 0, 0, Optional.empty());
+            return new Answer(verdict, 0, 0, Optional.empty(), 0);
         }
     }
 

@@ -34,7 +34,9 @@ public final class ConsumerGroup implements Membership {
 
     static final int SESSION_MS = 45_000;
     static final int INTERVAL_MS = 3_000;
-    static final int MOVING_INTERVAL_MS = 500;
+
+    /** Time after a change of the group in which another is likely, as in a deployment. */
+    static final int RESTLESS_MS = 1_000;
 
     /** Below the interval, so that a lone member's topics are looked up for each heartbeat (N5). */
     private static final int TOPICS_FOR_MS = 2_500;
@@ -50,6 +52,7 @@ public final class ConsumerGroup implements Membership {
     private int epoch;
     private int targetEpoch;
     private long nextTargetMs = Long.MIN_VALUE;
+    private long restlessUntilMs = Long.MIN_VALUE;
     private int targetSize;
     private long revision;
     private long revisionOfState = -1;
@@ -57,10 +60,10 @@ public final class ConsumerGroup implements Membership {
 
     /**
      * Returns the shortest time between two steps whose cost grows with the group, such as a new
-     * target. So their cost for each second stays the same while many members join: 200 ms for 400.
+     * target. So their cost for each second stays the same while many members join: 120 ms for 400.
      */
     public static long pauseMs(int members) {
-        return Math.min(MOVING_INTERVAL_MS, members / 10 * 5);
+        return Math.min(500, members / 10 * 3);
     }
 
     public int epoch() {
@@ -120,10 +123,11 @@ public final class ConsumerGroup implements Membership {
         member.sessionEndMs = nowMs + SESSION_MS;
         if (beat.epoch() < 0) {
             depart(member, beat.epoch());
-            return new Beat.Answer(Verdict.NONE, beat.epoch(), 0, Optional.empty());
+            return new Beat.Answer(Verdict.NONE, beat.epoch(), 0, Optional.empty(), revision);
         }
         if (member.describe(beat.update(member.profile()), topics)) {
             beginEpoch();
+            member.revision = revision;
         }
         recent.compute(
                 new Question(beat.sender().principal(), member.profile().subscription()),
@@ -133,14 +137,25 @@ public final class ConsumerGroup implements Membership {
                                 : new Found(topics, nowMs + TOPICS_FOR_MS));
         computeTarget(nowMs);
         boolean isNews =
-                reconcile(nowMs, member, beat) || beat.epoch() != member.epoch || beat.isFull();
+                reconcile(nowMs, member, beat) || beat.epoch() != member.epoch || beat.isFull() || member.isRestored;
+        member.isRestored = false;
         return new Beat.Answer(
                 Verdict.NONE,
                 member.epoch,
-                state() == ClassicGroup.State.STABLE ? INTERVAL_MS : MOVING_INTERVAL_MS,
+                intervalMs(nowMs, member),
                 Optional.of(member)
                         .filter(any -> isNews)
-                        .map(any -> new LinkedHashSet<>(member.assigned)));
+                        .map(any -> new LinkedHashSet<>(member.assigned)), member.revision);
+    }
+
+    /**
+     * Returns the time until a member's next heartbeat (N8). A partition moves in one heartbeat of
+     * its owner and one of the next, so the time is short for members that may soon have news. It
+     * grows with the group, which then sends about 2,500 heartbeats a second at most.
+     */
+    private int intervalMs(long nowMs, ConsumerMember member) {
+        int shortMs = Math.min(INTERVAL_MS, 200 * (1 + members.size() / 500));
+        return nowMs < restlessUntilMs || !isAtTarget(member) ? shortMs : INTERVAL_MS;
     }
 
     @Override
@@ -258,6 +273,7 @@ public final class ConsumerGroup implements Membership {
             return;
         }
         nextTargetMs = nowMs + pauseMs(members.size());
+        restlessUntilMs = nowMs + RESTLESS_MS;
         revisionOfState = -1;
         targetEpoch = epoch;
         Map<String, SortedSet<String>> readers = new LinkedHashMap<>();
@@ -315,6 +331,10 @@ public final class ConsumerGroup implements Membership {
             revision++;
             return true;
         }
+        if (!changes && mayKeepEpoch(nowMs, member)) {
+            return false;
+        }
+        long before = revision;
         release(member);
         if (member.epoch != targetEpoch) {
             member.previousEpoch = beat.epoch(); // it may have lost several answers (N2)
@@ -329,7 +349,15 @@ public final class ConsumerGroup implements Membership {
                 revision++;
             }
         }
+        if (revision != before) {
+            member.revision = revision;
+        }
         return changes;
+    }
+
+    /** Spares a member the epochs that change nothing for it, while more may follow (N7). */
+    private boolean mayKeepEpoch(long nowMs, ConsumerMember member) {
+        return nowMs < nextTargetMs && member.epoch != Beat.JOINS && member.hasTarget();
     }
 
     private static boolean mayOwnRevoked(ConsumerMember member, Beat beat) {
@@ -431,6 +459,7 @@ public final class ConsumerGroup implements Membership {
             member.describe(each.profile(), each.topics());
             member.epoch = each.epoch();
             member.previousEpoch = each.previousEpoch();
+            member.isRestored = true;
             member.held.putAll(each.held());
             member.assigned.addAll(each.assigned());
             member.target.addAll(each.assigned());
@@ -471,7 +500,7 @@ public final class ConsumerGroup implements Membership {
         if (members.isEmpty()) {
             return ClassicGroup.State.EMPTY;
         }
-        if (revisionOfState != revision) { // each heartbeat asks
+        if (revisionOfState != revision) { // each tick asks
             revisionOfState = revision;
             isStable = targetEpoch == epoch && members.values().stream().allMatch(this::isAtTarget);
         }
@@ -479,9 +508,7 @@ public final class ConsumerGroup implements Membership {
     }
 
     private boolean isAtTarget(ConsumerMember member) {
-        return (member.epoch == epoch || member.isPaused())
-                && !member.isRevoking()
-                && member.assigned.size() == member.target.size();
+        return (member.epoch == epoch || member.isPaused()) && member.hasTarget();
     }
 
     @Override

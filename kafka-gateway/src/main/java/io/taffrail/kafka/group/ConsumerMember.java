@@ -17,6 +17,13 @@ final class ConsumerMember {
     int previousEpoch;
     long sessionEndMs;
     long revocationEndMs;
+
+    /** Revision of the group that last changed its subscription, epoch or held partitions (N2). */
+    long revision;
+
+    /** Whether it may have obeyed a revocation that the former coordinator had not stored (N2). */
+    boolean isRestored;
+
     private Profile profile = Profile.NONE;
     private List<Subscription.Topic> topics = List.of();
     private long describedBytes;
@@ -57,6 +64,10 @@ final class ConsumerMember {
 
     boolean isRevoking() {
         return held.size() > assigned.size();
+    }
+
+    boolean hasTarget() {
+        return !isRevoking() && assigned.size() == target.size();
     }
 
     boolean isExpired(long nowMs) {

@@ -21,6 +21,7 @@ class ConsumerGroupTest {
     private final Map<String, Set<Integer>> owned = new TreeMap<>();
     private ConsumerGroup group = new ConsumerGroup();
     private int partitions = 2;
+    private boolean sendsAllFields = true;
     private long nowMs = -1_000_000; // a monotonic clock may be negative
 
     /** Members whose names begin with "static" share an instance id. */
@@ -36,7 +37,7 @@ class ConsumerGroupTest {
                         "client",
                         "host:1",
                         Optional.empty(),
-                        Optional.of(10_000),
+                        Optional.of(10_000).filter(_ -> sendsAllFields),
                         Optional.of(List.of("t")),
                         Optional.empty(),
                         Optional.empty(),
@@ -49,7 +50,10 @@ class ConsumerGroupTest {
     }
 
     private Verdict beat(String id) {
-        Beat.Answer answer = lose(id);
+        return obey(id, lose(id));
+    }
+
+    private Verdict obey(String id, Beat.Answer answer) {
         if (answer.verdict() == Verdict.NONE) {
             epochs.put(id, answer.epoch());
             owned.put(
@@ -62,7 +66,7 @@ class ConsumerGroupTest {
     }
 
     private void settle() {
-        for (int round = 0; round < 4; round++) {
+        for (int round = 0; round < 4; round++, nowMs += ConsumerGroup.pauseMs(group.size())) {
             List.copyOf(epochs.keySet())
                     .forEach(id -> assertThat(beat(id)).isEqualTo(Verdict.NONE));
         }
@@ -218,6 +222,92 @@ class ConsumerGroupTest {
         nowMs += ConsumerGroup.pauseMs(400);
         settle();
         assertThat(owned.values()).allSatisfy(each -> assertThat(each).hasSizeBetween(2, 3));
+    }
+
+    @Test
+    void n7AMemberSkipsEpochsThatChangeNothingForIt() {
+        IntStream.range(0, 20).forEach(number -> beat("m" + number));
+        settle();
+        int epoch = epochs.get("m0");
+        beat("last");
+
+        assertThat(lose("m0").epoch()).isEqualTo(epoch);
+        nowMs += ConsumerGroup.pauseMs(21);
+        assertThat(lose("m0").epoch()).isEqualTo(group.epoch());
+    }
+
+    @Test
+    void n2ARevocationNeedsNoStoreAndTheNextCoordinatorTakesItBack() {
+        beat("a");
+        ConsumerGroupView stored = group.view();
+        long storedRevision = group.revision();
+        assertThat(lose("b").revision()).isGreaterThan(storedRevision);
+        Beat.Answer revocation = lose("a");
+        assertThat(revocation.assignment().orElseThrow()).hasSize(1);
+        assertThat(revocation.revision()).isLessThanOrEqualTo(storedRevision);
+
+        group = new ConsumerGroup();
+        group.restore(nowMs, stored);
+        sendsAllFields = false;
+
+        assertThat(send(sender("a"), epochs.get("a"), Set.of(0)).assignment().orElseThrow())
+                .hasSize(2);
+    }
+
+    @Test
+    void n2NoPartitionHasTwoReadersIfOnlyWhatAnswersNeedIsStored() {
+        Random random = new Random(2);
+        partitions = 40;
+        ConsumerGroupView stored = group.view();
+        long storedRevision = 0;
+        for (int step = 0; step < 20_000; step++, nowMs++) {
+            String id = "m" + random.nextInt(25);
+            int event = random.nextInt(40);
+            if (event == 0) {
+                group = new ConsumerGroup();
+                group.restore(nowMs, stored);
+                storedRevision = 0;
+                continue;
+            }
+            Beat.Answer answer = event == 1 ? send(sender(id), Beat.LEAVES, Set.of()) : lose(id);
+            if (event == 2) {
+                continue; // the store fails
+            }
+            if (answer.revision() > storedRevision) {
+                stored = group.view();
+                storedRevision = group.revision();
+            }
+            if (event == 1 || obey(id, answer) != Verdict.NONE) {
+                epochs.remove(id);
+                owned.remove(id);
+            }
+            assertThat(owned.values().stream().flatMap(Set::stream)).doesNotHaveDuplicates();
+        }
+    }
+
+    @Test
+    void n8MembersAskOftenAfterAChangeEvenIfTheGroupIsStable() {
+        beat("a");
+        assertThat(group.state()).isEqualTo(ClassicGroup.State.STABLE);
+        assertThat(lose("a").intervalMs()).isEqualTo(200);
+
+        nowMs += ConsumerGroup.RESTLESS_MS;
+
+        assertThat(lose("a").intervalMs()).isEqualTo(3_000);
+    }
+
+    @Test
+    void n8OnlyMembersThatTakePartInASlowMoveKeepAskingOften() {
+        partitions = 4;
+        beat("a");
+        beat("b");
+        beat("c");
+        settle();
+        beat("d");
+        nowMs += ConsumerGroup.RESTLESS_MS;
+
+        owned.forEach((id, share) ->
+                assertThat(lose(id).intervalMs()).isEqualTo(share.size() == 1 ? 3_000 : 200));
     }
 
     @Test
