@@ -1,9 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.group;
 
-import io.taffrail.model.group.Assignor;
-import io.taffrail.model.group.Balance;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -12,12 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 
 /**
  * Group whose coordinator computes the assignment (KIP-848). For one thread.
@@ -38,17 +31,10 @@ public final class ConsumerGroup implements Membership {
     /** Time after a change of the group in which another is likely, as in a deployment. */
     static final int RESTLESS_MS = 1_000;
 
-    /** Below the interval, so that a lone member's topics are looked up for each heartbeat (N5). */
-    private static final int TOPICS_FOR_MS = 2_500;
-
-    private record Question(String principal, Subscription subscription) {}
-
-    private record Found(List<Subscription.Topic> topics, long endMs) {}
-
     private final Map<String, ConsumerMember> members = new LinkedHashMap<>();
     private final Map<String, ConsumerMember> instances = new HashMap<>();
     private final Set<Subscription.Partition> held = new HashSet<>();
-    private final Map<Question, Found> recent = new HashMap<>();
+    private final RecentTopics recent = new RecentTopics();
     private int epoch;
     private int targetEpoch;
     private long nextTargetMs = Long.MIN_VALUE;
@@ -83,10 +69,7 @@ public final class ConsumerGroup implements Membership {
 
     /** Returns the topics that a member with the same rights and subscription has just found. */
     public Optional<List<Subscription.Topic>> recentTopics(long nowMs, Beat beat) {
-        return Optional.ofNullable(
-                        recent.get(new Question(beat.sender().principal(), subscriptionOf(beat))))
-                .filter(found -> nowMs < found.endMs)
-                .map(Found::topics);
+        return recent.find(nowMs, beat.sender().principal(), subscriptionOf(beat));
     }
 
     /** Returns a member's topics as they were last found, unless it changes its subscription. */
@@ -129,15 +112,13 @@ public final class ConsumerGroup implements Membership {
             beginEpoch();
             member.revision = revision;
         }
-        recent.compute(
-                new Question(beat.sender().principal(), member.profile().subscription()),
-                (same, found) ->
-                        found != null && nowMs < found.endMs
-                                ? found
-                                : new Found(topics, nowMs + TOPICS_FOR_MS));
+        recent.note(nowMs, beat.sender().principal(), member.profile().subscription(), topics);
         computeTarget(nowMs);
         boolean isNews =
-                reconcile(nowMs, member, beat) || beat.epoch() != member.epoch || beat.isFull() || member.isRestored;
+                reconcile(nowMs, member, beat)
+                        || beat.epoch() != member.epoch
+                        || beat.isFull()
+                        || member.isRestored;
         member.isRestored = false;
         return new Beat.Answer(
                 Verdict.NONE,
@@ -145,7 +126,8 @@ public final class ConsumerGroup implements Membership {
                 intervalMs(nowMs, member),
                 Optional.of(member)
                         .filter(any -> isNews)
-                        .map(any -> new LinkedHashSet<>(member.assigned)), member.revision);
+                        .map(any -> new LinkedHashSet<>(member.assigned)),
+                member.revision);
     }
 
     /**
@@ -255,19 +237,6 @@ public final class ConsumerGroup implements Membership {
         revision++;
     }
 
-    private Assignor assignor() {
-        long votes =
-                members.values().stream()
-                        .flatMap(member -> member.profile().assignor().stream())
-                        .mapToLong(each -> each == Assignor.RANGE ? 1 : -1)
-                        .sum();
-        return votes > 0 ? Assignor.RANGE : Assignor.UNIFORM;
-    }
-
-    /**
-     * Takes the most partitions that any member has found in a topic, because they look at
-     * different times.
-     */
     private void computeTarget(long nowMs) {
         if (targetEpoch == epoch || nowMs < nextTargetMs) {
             return;
@@ -276,43 +245,7 @@ public final class ConsumerGroup implements Membership {
         restlessUntilMs = nowMs + RESTLESS_MS;
         revisionOfState = -1;
         targetEpoch = epoch;
-        Map<String, SortedSet<String>> readers = new LinkedHashMap<>();
-        Map<UUID, Subscription.Topic> topics = new TreeMap<>();
-        Map<Subscription.Partition, String> holders = new HashMap<>();
-        for (ConsumerMember member : members.values()) {
-            readers.put(
-                    member.id(),
-                    member.topics().stream()
-                            .map(topic -> topic.id().toString())
-                            .collect(Collectors.toCollection(TreeSet::new)));
-            member.topics()
-                    .forEach(topic ->
-                            topics.merge(
-                                    topic.id(),
-                                    topic,
-                                    (one, other) ->
-                                            one.partitions() >= other.partitions() ? one : other));
-            member.target.forEach(partition -> holders.put(partition, member.id()));
-            member.target.clear();
-        }
-        List<Balance.Item<Subscription.Partition>> items = new ArrayList<>();
-        for (Subscription.Topic topic : topics.values()) {
-            String id = topic.id().toString();
-            for (int number = 0; number < topic.partitions(); number++) {
-                Subscription.Partition partition =
-                        new Subscription.Partition(topic.name(), topic.id(), number);
-                items.add(
-                        new Balance.Item<>(
-                                partition,
-                                id,
-                                number,
-                                Optional.ofNullable(holders.get(partition))));
-            }
-        }
-        targetSize = items.size();
-        Map<Subscription.Partition, String> owners = Balance.of(readers, items, assignor());
-        items.forEach(
-                item -> members.get(owners.get(item.partition())).target.add(item.partition()));
+        targetSize = Targets.assign(members);
         for (ConsumerMember member : members.values()) {
             if (member.isPaused() && member.assigned.retainAll(member.target)) {
                 release(member);
@@ -390,7 +323,7 @@ public final class ConsumerGroup implements Membership {
 
     @Override
     public void tick(long nowMs) {
-        recent.values().removeIf(found -> nowMs >= found.endMs);
+        recent.expire(nowMs);
         removeIf(member -> member.isExpired(nowMs));
     }
 
@@ -516,17 +449,12 @@ public final class ConsumerGroup implements Membership {
         return new ConsumerGroupView(
                 state(),
                 epoch,
-                assignor(),
+                Targets.assignor(members.values()),
                 members.values().stream().map(ConsumerMember::view).toList());
     }
 
     @Override
     public long bytes() {
-        return members.values().stream().mapToLong(ConsumerMember::bytes).sum()
-                + recent.entrySet().stream()
-                        .mapToLong(each ->
-                                each.getKey().subscription.bytes()
-                                        + 128L * (1 + each.getValue().topics.size()))
-                        .sum();
+        return members.values().stream().mapToLong(ConsumerMember::bytes).sum() + recent.bytes();
     }
 }
