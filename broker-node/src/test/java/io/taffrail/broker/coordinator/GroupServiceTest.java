@@ -42,9 +42,9 @@ import io.taffrail.broker.coordinator.calls.GroupService;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorRules;
+import io.taffrail.broker.group.GroupEntries;
 import io.taffrail.broker.group.GroupEntry;
 import io.taffrail.broker.group.GroupLimits;
-import io.taffrail.broker.group.GroupPast;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.PartitionId;
 import io.taffrail.broker.group.Share;
@@ -102,7 +102,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pcollections.TreePMap;
 
 /** Coordinator of a group on a real log, whose commits the test controls. */
 class GroupServiceTest {
@@ -213,15 +212,7 @@ class GroupServiceTest {
                         Optional.empty(),
                         Tombstones.Care.UNCHECKED,
                         UnknownFields.NONE);
-        GroupEntry entry =
-                new GroupEntry(
-                        GroupEntry.CONSUMER,
-                        OptionalLong.empty(),
-                        List.of(),
-                        TreePMap.empty(),
-                        Optional.empty(),
-                        GroupPast.NONE,
-                        UnknownFields.NONE);
+        GroupEntry entry = GroupEntries.created(OptionalLong.empty());
         lead(
                 2,
                 new GroupRecord.OfGroup(GROUP, Optional.of(entry)),
@@ -801,15 +792,7 @@ class GroupServiceTest {
     @Test
     void theFirstWriteAfterADowntimePostponesTheExpiryOfGroups() throws Exception {
         long startMs = Clock.SYSTEM.wallMs();
-        GroupEntry idle =
-                new GroupEntry(
-                        GroupEntry.CONSUMER,
-                        OptionalLong.of(0),
-                        List.of(),
-                        TreePMap.empty(),
-                        Optional.empty(),
-                        GroupPast.NONE,
-                        UnknownFields.NONE);
+        GroupEntry idle = GroupEntries.created(OptionalLong.of(0));
         restartWith(new GroupRecord.OfGroup("idle", Optional.of(idle)));
 
         await(

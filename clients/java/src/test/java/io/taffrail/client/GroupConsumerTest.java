@@ -498,12 +498,17 @@ class GroupConsumerTest {
                 .hasMessageContaining("topics");
     }
 
-    @Test
-    void aSeekBeyondTheEndFailsAndCommitsNothing() {
+    private GroupConsumer consumerAfterTenRecords() {
         cluster.createTopic("t", 1);
         store(P0, 0, 10);
         GroupConsumer consumer = consumer(manual());
         read(consumer, 10);
+        return consumer;
+    }
+
+    @Test
+    void aSeekBeyondTheEndFailsAndCommitsNothing() {
+        GroupConsumer consumer = consumerAfterTenRecords();
 
         assertThatThrownBy(() -> consumer.seek(P0, StartFrom.offset(11)))
                 .hasMessageContaining("it ends at 10");
@@ -514,10 +519,7 @@ class GroupConsumerTest {
 
     @Test
     void aSeekToAnOffsetOfAnotherTopicFails() {
-        cluster.createTopic("t", 1);
-        store(P0, 0, 10);
-        GroupConsumer consumer = consumer(manual());
-        read(consumer, 10);
+        GroupConsumer consumer = consumerAfterTenRecords();
         TopicId other = TopicId.parse("00000000-0000-0000-0000-000000000042");
 
         assertThatThrownBy(() -> consumer.seek(P0, StartFrom.offset(5, 0, other)))
@@ -526,10 +528,7 @@ class GroupConsumerTest {
 
     @Test
     void aSeekThatNoBrokerCanCheckFails() {
-        cluster.createTopic("t", 1);
-        store(P0, 0, 10);
-        GroupConsumer consumer = consumer(manual());
-        read(consumer, 10);
+        GroupConsumer consumer = consumerAfterTenRecords();
         cluster.brokers().forEach(FakeBroker::stop);
         Conditions.await(
                 "the outage", () -> consumer.lastFailure().toString().contains("cannot join"));
@@ -544,10 +543,7 @@ class GroupConsumerTest {
 
     @Test
     void aCommitOfARecordThatWasNeverReturnedIsReported() {
-        cluster.createTopic("t", 1);
-        store(P0, 0, 10);
-        GroupConsumer consumer = consumer(manual());
-        read(consumer, 10);
+        GroupConsumer consumer = consumerAfterTenRecords();
 
         assertThatThrownBy(() -> consumer.commit(recordAt(PartitionRef.of("other", 0), 0)))
                 .isInstanceOf(IllegalArgumentException.class);
@@ -628,10 +624,7 @@ class GroupConsumerTest {
 
     @Test
     void recordsBelowTheCommittedPositionAreLagAfterASeek() {
-        cluster.createTopic("t", 1);
-        store(P0, 0, 10);
-        GroupConsumer consumer = consumer(manual());
-        read(consumer, 10);
+        GroupConsumer consumer = consumerAfterTenRecords();
         consumer.commit();
 
         consumer.seek(P0, StartFrom.offset(2));

@@ -101,6 +101,7 @@ class ArchitectureTest {
                     .definedBy(
                             "io.taffrail.testsupport..",
                             "io.taffrail.cluster..",
+                            "io.taffrail.gateway..",
                             "io.taffrail.node..")
                     .whereLayer("model")
                     .mayNotAccessAnyLayer()
@@ -393,7 +394,8 @@ class ArchitectureTest {
     static final ArchRule ONE_PACKAGE_IMPORTS_KAFKA =
             noClasses()
                     .that()
-                    .resideOutsideOfPackage("io.taffrail.kafka.protocol")
+                    .resideOutsideOfPackages(
+                            "io.taffrail.kafka.protocol", "io.taffrail.gateway") // of tests
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("org.apache.kafka..")

@@ -10,10 +10,8 @@ import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.Taffrail;
 import io.taffrail.testsupport.FreePorts;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
 import javax.net.SocketFactory;
 import org.junit.jupiter.api.Tag;
@@ -25,8 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Kafka's Java client gets the same answers from the gateway as from Kafka. */
 @Timeout(300)
 class KafkaAnswersIT {
-    private static final Path ANSWERS =
-            Path.of("src/test/resources/io/taffrail/gateway/answers.txt");
+    private static final RecordedAnswers ANSWERS = new RecordedAnswers("answers.txt");
 
     @TempDir private Path folder;
 
@@ -34,8 +31,7 @@ class KafkaAnswersIT {
     @ExtendWith(SharedNode.class)
     void theGatewayGivesTheRecordedAnswers(NodeProcess node) throws Exception {
         try (GatewayProcess gateway = GatewayProcess.start(new Taffrail(folder, node.api()))) {
-            assertThat(Scenario.run(gateway.clients()))
-                    .containsExactlyElementsOf(Files.readAllLines(ANSWERS));
+            assertThat(Scenario.run(gateway.clients())).containsExactlyElementsOf(ANSWERS.lines());
             assertThat(gateway.log()).doesNotContain("ERROR", "WARN");
         }
     }
@@ -96,12 +92,9 @@ class KafkaAnswersIT {
                 KafkaJars.fetch(folder.resolve("jars"), "kafka_2.13")
                         .startBroker(folder.resolve("kafka"), address);
         try {
-            List<String> answers =
-                    Scenario.run(new KafkaClients(Map.of("bootstrap.servers", address.toString())));
-            if (Boolean.getBoolean("taffrail.docs.write")) {
-                Files.write(ANSWERS, answers);
-            }
-            assertThat(answers).containsExactlyElementsOf(Files.readAllLines(ANSWERS));
+            ANSWERS.check(
+                    Scenario.run(
+                            new KafkaClients(Map.of("bootstrap.servers", address.toString()))));
         } finally {
             kafka.destroyForcibly().waitFor();
         }

@@ -9,9 +9,7 @@ import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.security.SecuredNode;
 import io.taffrail.testsupport.FreePorts;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,8 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("processes")
 @Timeout(300)
 class KafkaAuthorizerIT {
-    private static final Path ANSWERS =
-            Path.of("src/test/resources/io/taffrail/gateway/secured-answers.txt");
+    private static final RecordedAnswers ANSWERS = new RecordedAnswers("secured-answers.txt");
 
     @TempDir private Path folder;
 
@@ -42,7 +39,7 @@ class KafkaAuthorizerIT {
 
             assertThat(new SecuredScenario(address, passwords).run())
                     .containsExactlyElementsOf(
-                            Files.readAllLines(ANSWERS).stream()
+                            ANSWERS.lines().stream()
                                     .map(KafkaAuthorizerIT::asInTheManual)
                                     .toList());
         }
@@ -80,11 +77,7 @@ class KafkaAuthorizerIT {
                                 "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                                 "super.users=User:ANONYMOUS;User:" + ROOT);
         try {
-            List<String> answers = new SecuredScenario(address, Map.of(ROOT, "a", USER, "b")).run();
-            if (Boolean.getBoolean("taffrail.docs.write")) {
-                Files.write(ANSWERS, answers);
-            }
-            assertThat(answers).containsExactlyElementsOf(Files.readAllLines(ANSWERS));
+            ANSWERS.check(new SecuredScenario(address, Map.of(ROOT, "a", USER, "b")).run());
         } finally {
             kafka.destroyForcibly().waitFor();
         }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.group.Claim;
 import io.taffrail.broker.group.CoordinatorState;
+import io.taffrail.broker.group.GroupEntries;
 import io.taffrail.broker.group.GroupEntry;
-import io.taffrail.broker.group.GroupPast;
 import io.taffrail.broker.group.GroupRecord;
 import io.taffrail.broker.group.GroupTable;
 import io.taffrail.broker.group.GroupTimeouts;
@@ -19,13 +19,11 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.testsupport.TestImages;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
-import org.pcollections.TreePMap;
 
 class PositionSurveyTest {
     private static final long END = 1_000;
@@ -35,15 +33,7 @@ class PositionSurveyTest {
     private GroupTable table = GroupTable.EMPTY;
 
     private void store(String groupId, long inFirst, long inSecond) {
-        GroupEntry group =
-                new GroupEntry(
-                        GroupEntry.CONSUMER,
-                        OptionalLong.of(0),
-                        List.of(),
-                        TreePMap.empty(),
-                        Optional.empty(),
-                        GroupPast.NONE,
-                        UnknownFields.NONE);
+        GroupEntry group = GroupEntries.created(OptionalLong.of(0));
         table =
                 table.apply(new GroupRecord.OfGroup(groupId, Optional.of(group)))
                         .apply(new GroupRecord.OfPartition(groupId, first, at(inFirst)))

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.console;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import com.google.common.collect.Lists;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -16,8 +14,6 @@ import io.taffrail.cluster.ClusterNode;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.model.HostPort;
-import io.taffrail.node.NodeProcess;
-import io.taffrail.testsupport.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -25,7 +21,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -63,25 +58,12 @@ public final class ConsoleBenchmark {
                         ClusterProcesses.start(
                                 folder.resolve("cluster"),
                                 ClusterOptions.combined(3).withJvmOptions("-Xmx2g"));
-                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap())) {
-            HostPort address = FreePorts.next();
-            List<String> command = new ArrayList<>(NodeProcess.presentProgram());
-            command.addAll(
-                    List.of(
-                            "io.taffrail.cli.Main",
-                            "console",
-                            "--listen=" + address,
-                            "--bootstrap=" + cluster.node(0).api()));
-            Process console = new ProcessBuilder(command).start();
-            try {
-                System.out.println(console.errorReader(UTF_8).readLine());
-                ConsoleBenchmark benchmark = new ConsoleBenchmark(cluster, address, client);
-                benchmark.kills();
-                benchmark.fill();
-                benchmark.lists();
-            } finally {
-                console.destroy();
-            }
+                TaffrailClient client = TaffrailClient.connect(cluster.bootstrap());
+                RunningConsole console = RunningConsole.start(cluster.node(0).api())) {
+            ConsoleBenchmark benchmark = new ConsoleBenchmark(cluster, console.address(), client);
+            benchmark.kills();
+            benchmark.fill();
+            benchmark.lists();
         } finally {
             MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
         }

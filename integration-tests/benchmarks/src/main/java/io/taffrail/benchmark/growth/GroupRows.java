@@ -22,13 +22,10 @@ import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
-import io.taffrail.model.HostPort;
-import io.taffrail.node.NodeProcess;
-import io.taffrail.testsupport.FreePorts;
+import io.taffrail.benchmark.console.RunningConsole;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -219,26 +216,14 @@ final class GroupRows {
     /** Returns what a console without visitors costs the node for each group. */
     private static double console(Site site, int size) throws Exception {
         double idle = site.cpu().idleRate();
-        HostPort address = FreePorts.next();
-        List<String> command = new ArrayList<>(NodeProcess.presentProgram());
-        command.addAll(
-                List.of(
-                        "io.taffrail.cli.Main",
-                        "console",
-                        "--listen=" + address,
-                        "--bootstrap=" + site.node.api()));
-        Process console = new ProcessBuilder(command).start();
-        try {
-            verify(console.errorReader(UTF_8).readLine() != null);
+        try (RunningConsole console = RunningConsole.start(site.node.api())) {
             double rate = site.cpu().rate(6_000);
-            URL page = URI.create("http://" + address + "/groups").toURL();
+            URL page = URI.create("http://" + console.address() + "/groups").toURL();
             verify(
                     await(() ->
                             Resources.toString(page, UTF_8)
                                     .contains(String.format(Locale.ROOT, "of %,d", size))));
             return Math.max(0, rate - idle) / size;
-        } finally {
-            console.destroy();
         }
     }
 

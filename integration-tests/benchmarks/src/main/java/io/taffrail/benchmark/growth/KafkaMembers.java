@@ -3,6 +3,7 @@ package io.taffrail.benchmark.growth;
 
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
+import io.taffrail.gateway.Wire;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ import org.apache.kafka.common.utils.Utils;
  */
 final class KafkaMembers implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
-    private final Map<KafkaWire, Integer> loads = new ConcurrentHashMap<>();
+    private final Map<Wire, Integer> loads = new ConcurrentHashMap<>();
     private final Site site;
     private final String name;
     private final int partitions;
@@ -61,7 +62,7 @@ final class KafkaMembers implements AutoCloseable {
     }
 
     private void run(boolean classic) {
-        try (KafkaWire wire = KafkaWire.to(site.kafkaAddress)) {
+        try (Wire wire = new Wire(site.kafkaAddress)) {
             String id = classic ? "" : site.newName();
             while (true) {
                 id = classic ? joinClassic(wire, id) : join(wire, id);
@@ -86,7 +87,7 @@ final class KafkaMembers implements AutoCloseable {
      * Sends heartbeats until the member is fenced. Like Kafka's clients, it sends only the fields
      * that have changed, and acknowledges a new assignment at once.
      */
-    private String join(KafkaWire wire, String id) throws IOException, InterruptedException {
+    private String join(Wire wire, String id) throws IOException, InterruptedException {
         var request = first(name, id);
         var owned = request.topicPartitions();
         while (true) {
@@ -129,7 +130,7 @@ final class KafkaMembers implements AutoCloseable {
     }
 
     /** Takes part in one generation, and returns the member's id for the next. */
-    private String joinClassic(KafkaWire wire, String id) throws IOException, InterruptedException {
+    private String joinClassic(Wire wire, String id) throws IOException, InterruptedException {
         var join =
                 new JoinGroupRequestData()
                         .setGroupId(name)

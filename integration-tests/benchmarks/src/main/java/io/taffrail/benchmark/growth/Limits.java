@@ -14,6 +14,7 @@ import com.google.errorprone.annotations.FormatMethod;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.client.Credentials;
+import io.taffrail.gateway.Wire;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.SocketException;
@@ -76,14 +77,15 @@ final class Limits {
                     11_000,
                     _ -> {
                         try {
-                            KafkaWire wire = site.keep(KafkaWire.to(site.kafkaAddress));
+                            Wire wire = site.keep(new Wire(site.kafkaAddress));
                             if (wire.call(
                                                             new ApiVersionsRequestData(),
                                                             2,
                                                             new ApiVersionsResponseData())
                                                     .errorCode()
                                             == 0
-                                    && wire.produce(
+                                    && Site.produce(
+                                            wire,
                                             MemoryRecords.withRecords(
                                                     Compression.NONE,
                                                     new SimpleRecord(new byte[100])))) {

@@ -16,6 +16,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MINUTES;
 
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.v1.QueueDescription;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.WorkRequest;
@@ -134,23 +135,17 @@ final class QueueRows {
         }
         String jobs = ("records {value: '" + "x".repeat(1_000) + "'}").repeat(500);
         each(from / 500, to / 500, _ -> site.call(getAppendMethod(), "topic: 'jobs' %s", jobs));
-        verify(
-                await(() ->
-                        site.call(getDescribeQueueMethod(), "queue: 'jobs'")
-                                        .getQueue()
-                                        .getDeadLetterCount()
-                                == to));
+        verify(await(() -> describe(site).getDeadLetterCount() == to));
     }
 
     private static void addWorkers(Site site, int from, int to) throws Exception {
         queue(site, "jobs");
         each(from, to, _ -> work(site, 1));
-        verify(
-                await(() ->
-                        site.call(getDescribeQueueMethod(), "queue: 'jobs'")
-                                        .getQueue()
-                                        .getWorkerCount()
-                                == to));
+        verify(await(() -> describe(site).getWorkerCount() == to));
+    }
+
+    private static QueueDescription describe(Site site) throws IOException {
+        return site.call(getDescribeQueueMethod(), "queue: 'jobs'").getQueue();
     }
 
     private static void addScheduled(Site site, int from, int to) throws Exception {

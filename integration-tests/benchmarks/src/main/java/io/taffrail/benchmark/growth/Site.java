@@ -19,6 +19,7 @@ import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.connection.Connection;
 import io.taffrail.client.connection.Traffic;
+import io.taffrail.gateway.Wire;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.node.NodeProcess;
@@ -42,6 +43,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
@@ -62,7 +65,7 @@ final class Site implements AutoCloseable {
     final SecurityFiles security = SecurityFiles.create(folder);
     final HostPort kafkaAddress = FreePorts.next();
     final Deque<AutoCloseable> opened = new ConcurrentLinkedDeque<>();
-    private final Deque<KafkaWire> idleWires = new ConcurrentLinkedDeque<>();
+    private final Deque<Wire> idleWires = new ConcurrentLinkedDeque<>();
     private final AtomicInteger names = new AtomicInteger();
     NodeProcess node;
     Channel channel;
@@ -147,22 +150,35 @@ final class Site implements AutoCloseable {
 
     /** Sends a request to Kafka's port, and fills in the response. */
     <R extends ApiMessage> R call(ApiMessage request, int version, R response) throws IOException {
-        KafkaWire wire = takeWire();
+        Wire wire = takeWire();
         var _ = wire.call(request, version, response);
         idleWires.push(wire);
         return response;
     }
 
     boolean produce(MemoryRecords batch) throws IOException {
-        KafkaWire wire = takeWire();
-        boolean stored = wire.produce(batch);
+        Wire wire = takeWire();
+        boolean stored = produce(wire, batch);
         idleWires.push(wire);
         return stored;
     }
 
-    private KafkaWire takeWire() throws IOException {
-        KafkaWire idle = idleWires.poll();
-        return idle != null ? idle : keep(KafkaWire.to(kafkaAddress));
+    /** Writes a batch to partition 0 of the topic {@code out}, and returns whether it is stored. */
+    static boolean produce(Wire wire, MemoryRecords batch) throws IOException {
+        var partition = new ProduceRequestData.PartitionProduceData().setRecords(batch);
+        var request = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(30_000);
+        request.topicData()
+                .add(
+                        new ProduceRequestData.TopicProduceData()
+                                .setName("out")
+                                .setPartitionData(List.of(partition)));
+        var topic = wire.call(request, 9, new ProduceResponseData()).responses().iterator().next();
+        return topic.partitionResponses().getFirst().errorCode() == 0;
+    }
+
+    private Wire takeWire() throws IOException {
+        Wire idle = idleWires.poll();
+        return idle != null ? idle : keep(new Wire(kafkaAddress));
     }
 
     /** Creates a topic if it is missing, with settings as pairs of a name and a value. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.gateway;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static com.google.common.base.Verify.verify;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -25,17 +25,23 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.types.BoundField;
 import org.apache.kafka.common.protocol.types.Schema;
 import org.apache.kafka.common.protocol.types.Struct;
 import org.apache.kafka.common.protocol.types.TaggedFields;
 import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.requests.ResponseHeader;
 import org.apache.kafka.common.utils.Utils;
 
 /**
  * Connection that speaks any version of Kafka's requests. Their fields have the names of Kafka's
- * schemas, and a version ignores those that it lacks.
+ * schemas, and a version ignores those that it lacks. It is far cheaper than a client of Kafka. For
+ * one thread.
  */
 public final class Wire implements AutoCloseable {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -67,6 +73,19 @@ public final class Wire implements AutoCloseable {
     public JsonNode call(ApiKeys key, int version, Map<String, Object> request) throws IOException {
         send(key, version, request);
         return receive(key, version);
+    }
+
+    /** Sends one of Kafka's generated messages, and fills in the response. */
+    public <R extends ApiMessage> R call(ApiMessage request, int version, R response)
+            throws IOException {
+        var header = new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "wire", 0);
+        ByteBuffer content =
+                RequestUtils.serialize(
+                        header.data(), header.headerVersion(), request, (short) version);
+        ByteBuffer frame = ByteBuffer.wrap(callBare(Utils.toArray(content)));
+        var _ = ResponseHeader.parse(frame, header.toResponseHeader().headerVersion());
+        response.read(new ByteBufferAccessor(frame), (short) version);
+        return response;
     }
 
     void send(ApiKeys key, int version, Map<String, Object> request) throws IOException {
@@ -105,7 +124,7 @@ public final class Wire implements AutoCloseable {
         ByteBuffer frame = ByteBuffer.wrap(in.readNBytes(in.readInt()));
         ResponseHeaderData.SCHEMAS[key.responseHeaderVersion((short) version)].read(frame);
         Struct body = key.messageType.responseSchemas()[version].read(frame);
-        assertThat(frame.remaining()).as("bytes after the response").isZero();
+        verify(!frame.hasRemaining(), "%s bytes after the response", frame.remaining());
         return JSON.valueToTree(plain(body));
     }
 
