@@ -22,7 +22,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class RetentionClock {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClock.class);
-    private static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
+
+    /** Time up to which a jump, a downtime or an outage counts as age all the same. */
+    public static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
+
     private static final Duration DOUBT = Duration.ofDays(1);
     private static final Duration INHERITS_FOR = Duration.ofMinutes(10);
     private static final int MAX_JUMPS = 1000;
@@ -38,7 +41,7 @@ public final class RetentionClock {
     /**
      * What a later process needs to continue.
      *
-     * @param wallMs time of the wall clock when this was taken
+     * @param wallMs time of the wall clock when this was taken, or when an open outage began
      * @param jumps the oldest first
      */
     public record Memory(long wallMs, List<PastJump> jumps) {
@@ -63,8 +66,9 @@ public final class RetentionClock {
     public record LeftOut(long totalMs, long ageMs) {}
 
     private final Clock clock;
-    private final long startNanos;
     private final Deque<Jump> jumps = new ArrayDeque<>(); // the oldest first
+    private long startNanos; // later by each outage, for which the monotonic time has stood still
+    private long openOutageMs;
 
     /**
      * Wall time minus monotonic time. It follows a step back, so that the correction of that step
@@ -85,13 +89,38 @@ public final class RetentionClock {
         long wallMs = clock.wallMs();
         long elapsedMs = elapsedMs();
         follow(wallMs - elapsedMs, elapsedMs);
+        long servedMs = elapsedMs - openOutageMs;
         return new Memory(
-                wallMs,
+                wallMs - openOutageMs,
                 jumps.stream()
                         .map(jump ->
                                 new PastJump(
-                                        jump.fromCourseMs() + elapsedMs, elapsedMs - jump.atMs()))
+                                        jump.fromCourseMs() + servedMs,
+                                        Math.max(0, servedMs - jump.atMs())))
                         .toList());
+    }
+
+    /**
+     * Leaves out time in which the node ran, but nobody could read. It counts as a jump.
+     *
+     * @param ended length of an outage that has just ended, or zero
+     * @param open length of one that goes on. Only a {@link #memory} leaves it out
+     */
+    public synchronized void leaveOut(Duration ended, Duration open) {
+        openOutageMs = open.toMillis();
+        if (ended.isZero()) {
+            return;
+        }
+        follow(clock.wallMs() - elapsedMs(), elapsedMs());
+        LOG.info("an outage of {} s does not count for the age of records", ended.toSeconds());
+        startNanos += ended.toNanos();
+        long elapsedMs = elapsedMs();
+        List<Jump> earlier = List.copyOf(jumps);
+        jumps.clear();
+        earlier.forEach(
+                jump -> remember(new Jump(jump.fromCourseMs(), Math.min(jump.atMs(), elapsedMs))));
+        remember(new Jump(courseMs, elapsedMs));
+        courseMs += ended.toMillis();
     }
 
     /** Continues an earlier process. The time since then counts as a jump. */

@@ -41,6 +41,19 @@ class RetentionClockTest {
     }
 
     @Test
+    void outagesAddUpAndEachDelaysByAtMostTheAge() {
+        long startMs = clock.wallMs;
+        for (int outage = 0; outage < 2; outage++) {
+            clock.pass(Duration.ofDays(31));
+            retention.leaveOut(Duration.ofDays(30), Duration.ZERO);
+        }
+        assertThat(retention.nowMs(WEEK)).isEqualTo(startMs + Duration.ofDays(2).toMillis());
+
+        clock.pass(WEEK.plusMillis(1));
+        assertThat(retention.nowMs(WEEK)).isEqualTo(clock.wallMs);
+    }
+
+    @Test
     void pausesWhileTheClockIsAheadAndGoesOnWhenItIsBack() {
         clock.wallMs += Duration.ofDays(400).toMillis();
         assertThat(retention.nowMs()).isEmpty();

@@ -34,6 +34,7 @@ public final class HoldInquiries implements Holds {
 
     private final ClusterView cluster;
     private final HeldBack heldBack;
+    private final Outages outages;
     private final TimeLimit gathering;
 
     /** Way to the coordinators. It comes later, because they are built from the replicas. */
@@ -48,9 +49,14 @@ public final class HoldInquiries implements Holds {
     private record Inquiry(
             HoldQuestion question, CompletableFuture<Optional<List<PartitionHold>>> answer) {}
 
-    public HoldInquiries(ClusterView cluster, HeldBack heldBack, ScheduledExecutorService timer) {
+    public HoldInquiries(
+            ClusterView cluster,
+            HeldBack heldBack,
+            Outages outages,
+            ScheduledExecutorService timer) {
         this.cluster = cluster;
         this.heldBack = heldBack;
+        this.outages = outages;
         this.gathering = new TimeLimit(timer, GATHERING);
     }
 
@@ -62,6 +68,10 @@ public final class HoldInquiries implements Holds {
     /** Returns the partitions that queues hold back. */
     public HeldBack heldBack() {
         return heldBack;
+    }
+
+    public Outages outages() {
+        return outages;
     }
 
     @Override
@@ -145,6 +155,9 @@ public final class HoldInquiries implements Holds {
     /** Returns the coming answer, or empty if the same question waits already. */
     private synchronized Optional<CompletableFuture<Optional<List<PartitionHold>>>> ask(
             TopicPartition partition, HoldQuestion question) {
+        if (outages.isUnsettled(partition)) {
+            return Optional.of(CompletableFuture.completedFuture(Optional.empty()));
+        }
         Inquiry inquiry = new Inquiry(question, new CompletableFuture<>());
         if (waiting.putIfAbsent(new Subject(partition, question.hasTombstones()), inquiry)
                 != null) {

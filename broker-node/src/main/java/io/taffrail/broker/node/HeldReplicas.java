@@ -8,6 +8,7 @@ import io.taffrail.broker.config.StorageConfig;
 import io.taffrail.broker.hold.HeldBack;
 import io.taffrail.broker.hold.HoldInquiries;
 import io.taffrail.broker.hold.Holds;
+import io.taffrail.broker.hold.Outages;
 import io.taffrail.broker.lifecycle.FaultReporter;
 import io.taffrail.broker.lifecycle.ProposalSender;
 import io.taffrail.broker.metadata.ControllerClient;
@@ -39,11 +40,14 @@ import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.tier.store.ObjectStore;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
@@ -139,6 +143,7 @@ record HeldReplicas(
                                 links.cluster(),
                                 reserve::isShort,
                                 setting.clock()),
+                        new Outages(retentionClock, setting.clock()),
                         setting.threads().timer());
         TierEnvironment node = tierEnvironment(setting, links, retentionClock, holds);
         BrokerTiers tiers = new BrokerTiers(node, store);
@@ -315,6 +320,25 @@ record HeldReplicas(
                 replicas.openLogs().stream()
                         .flatMapToLong(log -> log.lastAppendMs().stream())
                         .max());
+    }
+
+    /**
+     * Notes which partitions nobody can read (P16). Without one of their coordinators, groups and
+     * queues may be unable to read any.
+     *
+     * @param isServing whether the controllers answer, and count this broker as alive
+     */
+    void lookForOutages(MetadataImage image, boolean isServing) {
+        Set<TopicPartition> unreadable = replicas.unreadable();
+        boolean lacksCoordinator =
+                unreadable.stream().anyMatch(each -> each.topic().equals(TopicEntry.GROUPS))
+                        || image.topic(TopicEntry.GROUPS).stream()
+                                .flatMap(topic -> topic.partitions().stream())
+                                .anyMatch(each -> each.leader().isEmpty() || each.isUnderMinIsr());
+        holds.outages()
+                .look(
+                        isServing && !lacksCoordinator ? unreadable : replicas.partitions(),
+                        each -> replicas.log(each.topicId(), each.partition()).isPresent());
     }
 
     /** Sets the throttle to the limit in the metadata, or to {@code configured} if it has none. */

@@ -242,6 +242,8 @@ final class Membership {
                         links.cluster().outOfTouch();
                     }
                     lookForControllers(answers);
+                    held.lookForOutages(
+                            links.cluster().image(), answers != answersBefore && !session.fenced());
                 });
     }
 

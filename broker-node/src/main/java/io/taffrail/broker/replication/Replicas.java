@@ -38,6 +38,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -633,6 +634,23 @@ public final class Replicas {
 
     public List<PartitionLog> openLogs() {
         return all().stream().flatMap(replica -> replica.log().stream()).toList();
+    }
+
+    public Set<TopicPartition> partitions() {
+        return all().stream().map(LocalReplica::partition).collect(Collectors.toSet());
+    }
+
+    /**
+     * Returns the partitions without a leader, or whose leader here has no high watermark (P13).
+     */
+    public Set<TopicPartition> unreadable() {
+        return all().stream()
+                .filter(replica ->
+                        replica.leader()
+                                .map(leader -> leader.highWatermark().isEmpty())
+                                .orElseGet(() -> replica.entry().leader().isEmpty()))
+                .map(LocalReplica::partition)
+                .collect(Collectors.toSet());
     }
 
     /** Returns the topic of a replica, or empty if it has just been deleted. */

@@ -2,6 +2,7 @@
 package io.taffrail.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
 
 import com.google.common.util.concurrent.Futures;
@@ -49,6 +50,7 @@ import java.util.Random;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -200,6 +202,71 @@ final class HoldScenarioTest {
         assertThat(health()).doesNotContain("cannot ask");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOutageDoesNotCountAsAge(boolean restartsDuringIt) {
+        createOnBrokerZero("clicks", Map.of());
+        create("mail", Map.of());
+        createPausedQueue();
+        append("clicks", "click", "x");
+        pass(DAY.multipliedBy(2));
+        SimBroker survivor = leader("clicks");
+
+        fleet.controller().kill();
+        passUnread(DAY.multipliedBy(30));
+        if (restartsDuringIt) {
+            survivor.kill();
+            survivor.start();
+        }
+        fleet.controller().start();
+
+        requireFiveMoreDays("clicks");
+    }
+
+    @Test
+    void aPartitionWithoutALeaderDoesNotAgeAtItsFollowerAndStopsNoOther() {
+        CreateTopicRequest.Builder request = CreateTopicRequest.newBuilder().setTopic("mail");
+        request.addAssignmentsBuilder().addBrokerIds(1).addBrokerIds(0);
+        request.putConfigs("min.insync.replicas", "1");
+        call(() -> admin().createTopic(request.build()));
+        createOnBrokerZero("clicks", Map.of());
+        append("mail", "job", "x");
+        append("clicks", "click", "x");
+        pass(DAY.multipliedBy(2));
+        SimBroker follower = fleet.brokers().get(0);
+        SimBroker former = fleet.brokers().get(1);
+        follower.kill();
+        await("one replica is in sync", () -> entry("mail").isr().size() == 1);
+        former.kill();
+        follower.start();
+
+        passUnread(DAY.multipliedBy(30));
+        assertThat(entry("mail").leader()).isEmpty();
+        assertThat(logStart("clicks")).isOne();
+        former.start();
+        await("both are in sync", () -> entry("mail").isr().size() == 2);
+        former.kill();
+        await("the follower leads", () -> entry("mail").isLedBy(follower.id()));
+
+        requireFiveMoreDays("mail");
+    }
+
+    /** Gives the brokers time to notice an outage, and to store how long it has lasted. */
+    private void passUnread(Duration time) {
+        world.scheduler().runFor(Duration.ofSeconds(15));
+        fleet.leap(time);
+        world.scheduler().runFor(Duration.ofSeconds(65));
+    }
+
+    /** Checks that a record which has had two of its seven days gets the others. */
+    private void requireFiveMoreDays(String topic) {
+        world.scheduler().runFor(PATIENCE);
+        pass(DAY.multipliedBy(4));
+        assertThat(logStart(topic)).isZero();
+        pass(DAY.multipliedBy(2));
+        await("the record expires", () -> logStart(topic) == 1);
+    }
+
     private void createOnBrokerZero(String topic, Map<String, String> configs) {
         CreateTopicRequest.Builder request =
                 CreateTopicRequest.newBuilder().setTopic(topic).putAllConfigs(configs);
@@ -259,6 +326,52 @@ final class HoldScenarioTest {
         pass(DAY.multipliedBy(8));
         await("old records go", () -> logStart("clicks") == 1);
         assertThat(logStart("mail")).isZero();
+    }
+
+    @Test
+    void queueCommandsWorkAfterARestartOnDisksAtTheirReserve() {
+        restartWithAQueueOnFullDisks(broker -> broker.leaveRoom(0));
+
+        StartPosition end = StartPosition.newBuilder().setAnchor(Anchor.ANCHOR_LATEST).build();
+        atOnce(queues().describeQueue(DescribeQueueRequest.newBuilder().setQueue(QUEUE).build()));
+        atOnce(
+                queues().resetQueue(
+                                ResetQueueRequest.newBuilder().setQueue(QUEUE).setTo(end).build()));
+        await("the dropped jobs go", () -> logStart("mail") == 2);
+        fleet.brokers().forEach(broker -> broker.leaveRoom(0));
+        atOnce(queues().deleteQueue(DeleteQueueRequest.newBuilder().setQueue(QUEUE).build()));
+    }
+
+    @Test
+    void queueCommandsFailAtOnceIfTheReserveIsUsedUp() {
+        restartWithAQueueOnFullDisks(SimBroker::fillDisk);
+        ControlQueueRequest resume =
+                ControlQueueRequest.newBuilder().setQueue(QUEUE).setPaused(false).build();
+        DescribeQueueRequest describe = DescribeQueueRequest.newBuilder().setQueue(QUEUE).build();
+
+        assertThatThrownBy(() -> atOnce(queues().controlQueue(resume)))
+                .hasMessageContaining("is full");
+        assertThatThrownBy(() -> atOnce(queues().describeQueue(describe)))
+                .hasMessageContaining("is full");
+    }
+
+    private void restartWithAQueueOnFullDisks(Consumer<SimBroker> fill) {
+        create("mail", Map.of());
+        createPausedQueue();
+        for (int job = 0; job < 2; job++) {
+            append("mail", "job", "x");
+            pass(DAY.multipliedBy(8));
+        }
+        fleet.brokers().forEach(fill);
+        fleet.brokers().forEach(SimBroker::kill);
+        fleet.brokers().forEach(SimBroker::start);
+        world.scheduler().runFor(PATIENCE);
+    }
+
+    private void atOnce(ListenableFuture<?> answer) {
+        world.scheduler().runUntil(answer::isDone, Duration.ofSeconds(3));
+        assertThat(answer.isDone()).as("the call has ended").isTrue();
+        Futures.getUnchecked(answer);
     }
 
     @Test

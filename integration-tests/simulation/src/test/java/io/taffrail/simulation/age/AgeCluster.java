@@ -32,6 +32,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -161,6 +162,18 @@ final class AgeCluster {
                 restartsMs.put(broker.id(), nowMs());
             }
         }
+    }
+
+    /** Lets time pass while the controller is down. For each broker, that is like a downtime. */
+    void withoutController(Duration time, Consumer<Duration> leap) {
+        Duration toNotice = Duration.ofSeconds(10);
+        fleet.controller().kill();
+        world.scheduler().runFor(toNotice);
+        leap.accept(time);
+        world.scheduler().runFor(toNotice);
+        fleet.controller().start();
+        world.scheduler().runFor(toNotice.multipliedBy(2));
+        running().forEach(broker -> restartsMs.put(broker.id(), nowMs()));
     }
 
     /** Returns whether a broker may still leave a downtime out of the age of records (P16). */

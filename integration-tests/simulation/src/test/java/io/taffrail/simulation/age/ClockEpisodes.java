@@ -46,15 +46,27 @@ record ClockEpisodes(AgeCluster cluster, Workload load, Operator operator) {
 
     /** Switches all brokers off for longer than the retention. No record may expire meanwhile. */
     void switchOff() {
+        keepRecordsThrough(() -> {
+            List<SimBroker> all = cluster.running();
+            all.forEach(SimBroker::kill);
+            load.leap(AgeTopic.RETENTION.multipliedBy(3));
+            cluster.startTogether(all);
+        });
+    }
+
+    /** Does the same with the controller, while the brokers stay up. */
+    void loseController() {
+        keepRecordsThrough(
+                () -> cluster.withoutController(AgeTopic.RETENTION.multipliedBy(3), load::leap));
+    }
+
+    private void keepRecordsThrough(Runnable downtime) {
         load.finishReaders();
         load.awaitWrites();
         cluster.runUpkeep();
         List<ModelLog> logs = load.logsOf(AgeTopic.EVENTS, AgeTopic.SESSIONS);
         List<Long> starts = logStarts(logs);
-        List<SimBroker> all = cluster.running();
-        all.forEach(SimBroker::kill);
-        load.leap(AgeTopic.RETENTION.multipliedBy(3));
-        cluster.startTogether(all);
+        downtime.run();
         cluster.awaitWhole();
         cluster.runUpkeep();
         moveToANewBroker(logs.get(0));

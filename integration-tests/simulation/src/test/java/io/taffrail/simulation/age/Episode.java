@@ -28,6 +28,7 @@ enum Episode {
     CLOCK_BEHIND,
     OTHER_DEFAULTS,
     LONG_DOWNTIME,
+    LONG_OUTAGE,
     PAUSED_QUEUE,
     OLD_POINT_RESTORED;
 
@@ -67,6 +68,7 @@ enum Episode {
             case CLOCK_BEHIND -> clocks.runBehind();
             case OTHER_DEFAULTS -> clocks.startWithOtherDefaults();
             case LONG_DOWNTIME -> clocks.switchOff();
+            case LONG_OUTAGE -> clocks.loseController();
             case PAUSED_QUEUE -> new QueueEpisode(cluster, load, operator).happen();
             case OLD_POINT_RESTORED -> new RestoreEpisode(cluster, load).happen();
         }
