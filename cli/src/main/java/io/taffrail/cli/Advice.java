@@ -71,7 +71,9 @@ final class Advice {
                             "Check --tls-ca, --tls-cert and --tls-key, --token-file, or --profile");
             case ACCESS_DENIED ->
                     Optional.of("An administrator can allow it with 'taffrail acl add'");
-            case DISK_FULL -> Optional.of("Free some space on the broker's disk, then try again");
+            case DISK_FULL ->
+                    Optional.of(
+                            "Free some space on the broker's disk, for example with 'taffrail topic trim', then try again");
             case READ_FAILED ->
                     Optional.of(
                             "Check that broker's disk and its log, and for a tiered topic 'taffrail cluster health'");

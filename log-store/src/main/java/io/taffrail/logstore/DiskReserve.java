@@ -61,9 +61,12 @@ public final class DiskReserve {
     /**
      * Takes {@code bytes} from the space above the reserve. Returns false, and takes nothing, if
      * there is not enough.
+     *
+     * @param isOfCoordinator whether the log is a coordinator's. It may borrow an eighth of the
+     *     reserve, because finishing or dropping jobs is what lets retention free the disk (H2)
      */
-    synchronized boolean take(long bytes) {
-        if (bytes > roomBytes()) {
+    synchronized boolean take(long bytes, boolean isOfCoordinator) {
+        if (bytes - (isOfCoordinator ? reserveBytes / 8 : 0) > roomBytes()) {
             refusedBytes = bytes;
             return false;
         }

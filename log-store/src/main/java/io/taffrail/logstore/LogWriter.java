@@ -31,6 +31,7 @@ final class LogWriter {
     private final LogEnvironment environment;
     private volatile LogConfig config;
     private final Path directory;
+    private final boolean isOfCoordinator;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
     private final Optional<LogTail> tail;
@@ -48,6 +49,7 @@ final class LogWriter {
             LogEnvironment environment,
             LogConfig config,
             Path directory,
+            boolean isOfCoordinator,
             LogSegments segments,
             LeaderEpochs epochs,
             ProducerStates producers,
@@ -56,6 +58,7 @@ final class LogWriter {
         this.environment = environment;
         this.config = config;
         this.directory = directory;
+        this.isOfCoordinator = isOfCoordinator;
         this.segments = segments;
         this.epochs = epochs;
         this.producers = producers;
@@ -162,7 +165,7 @@ final class LogWriter {
     }
 
     private void requireRoom(long bytes) throws IOException {
-        if (!environment.reserve().take(bytes)) {
+        if (!environment.reserve().take(bytes, isOfCoordinator)) {
             throw new DiskFullException("the remaining space is reserved", null);
         }
     }

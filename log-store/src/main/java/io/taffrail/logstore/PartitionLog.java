@@ -28,6 +28,7 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.cluster.TopicEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -148,6 +149,7 @@ public final class PartitionLog implements AutoCloseable {
                         environment,
                         config,
                         context.directory(),
+                        context.partition().topic().equals(TopicEntry.GROUPS),
                         segments,
                         epochs,
                         recovered.producers(),

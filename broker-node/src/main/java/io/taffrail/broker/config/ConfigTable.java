@@ -193,7 +193,7 @@ final class ConfigTable {
                     ValueType.bytes(0, 1L << 50),
                     Long.toString(256 * MIB),
                     "Free space on the disk of `data.dir` below which appends are refused."
-                            + " Reads, retention and metadata changes continue.");
+                            + " Reads, retention and metadata changes continue. Groups and queues may use an eighth of it.");
     static final ConfigKey<Long> JOURNAL_SIZE =
             new ConfigKey<>(
                     "journal.bytes",

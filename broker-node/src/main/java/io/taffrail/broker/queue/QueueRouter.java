@@ -87,7 +87,10 @@ final class QueueRouter {
             QueueRequest request, Context call, long endNanos) {
         return ask(request)
                 .exceptionallyCompose(thrown -> {
+                    // A worker waits for room, but an operator must learn that there is none.
+                    boolean isFull = Failures.of(thrown).error() == LogError.DISK_FULL;
                     if (!Failures.isPassing(thrown)
+                            || (isFull && !request.hasSettle())
                             || call.isCancelled()
                             || clock.nanoTime() - endNanos >= 0) {
                         return CompletableFuture.failedFuture(thrown);

@@ -665,13 +665,13 @@ class LogIoErrorTest {
         disk.createDirectories(DIRECTORY.getParent());
         DiskReserve tight = new DiskReserve(disk, DIRECTORY.getParent(), clock, 1000);
         disk.setCapacityBytes(1100);
-        assertThat(tight.take(200)).isFalse();
+        assertThat(tight.take(200, false)).isFalse();
         assertThat(tight.exhausted()).isTrue();
-        assertThat(tight.take(50)).isTrue();
+        assertThat(tight.take(50, false)).isTrue();
         assertThat(tight.exhausted()).isTrue();
         disk.setCapacityBytes(1300);
         assertThat(tight.exhausted()).isFalse();
-        assertThat(tight.take(200)).isTrue();
+        assertThat(tight.take(200, false)).isTrue();
     }
 
     // A slow disk

@@ -8,9 +8,11 @@ import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
+import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -181,7 +183,7 @@ public final class UnaryCall<Q, A> {
             refusal = Optional.of(failure);
         }
         boolean again = failure.passes() && (repeatable || failure.hadNoEffect());
-        if (!again) {
+        if (!again || needsAnOperator(failure)) {
             fail(failure.toException(what));
             return;
         }
@@ -194,6 +196,15 @@ public final class UnaryCall<Q, A> {
         long delayNanos =
                 Math.min(Waits.nanos(backoff.after(failure)), deadlineNanos - System.nanoTime());
         connection.later(Duration.ofNanos(delayNanos), () -> attempt(brokerAfter(failure)));
+    }
+
+    /**
+     * Returns whether a full disk refuses a change of a queue, which was often meant to free it.
+     */
+    private boolean needsAnOperator(Failure failure) {
+        return failure.answer().filter(said -> said.error() == LogError.DISK_FULL).isPresent()
+                && QueueServiceGrpc.SERVICE_NAME.equals(method.getServiceName())
+                && !method.equals(QueueServiceGrpc.getSettleMethod());
     }
 
     /** Avoids a broker that answers but cannot serve, because it may be cut off from the others. */
