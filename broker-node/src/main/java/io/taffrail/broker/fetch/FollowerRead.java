@@ -38,6 +38,7 @@ final class FollowerRead implements LocalRead.Call {
     private final Owner owner;
     private final Executor disk;
     private final LocalRead read;
+    private final ReportedState reported = new ReportedState();
     private final StreamThread turns = StreamThread.on(this::runWatched);
     private final AtomicBoolean decided = new AtomicBoolean();
     private Optional<ByteBudget.Charge> charge = Optional.empty();
@@ -57,7 +58,7 @@ final class FollowerRead implements LocalRead.Call {
     }
 
     void begin(FetchResponse ofLeader, Duration maxWait) {
-        later(() -> read.beginAtFollower(ofLeader, maxWait));
+        later(() -> read.beginAtFollower(reported.fromOtherBroker(ofLeader), maxWait));
     }
 
     /** Ends the attempt. Its memory is released when the disk has answered. */
@@ -131,7 +132,7 @@ final class FollowerRead implements LocalRead.Call {
     public void onRecords(ReadResponse response, long recordBytes) {
         if (decided.compareAndSet(false, true)) {
             charge.ifPresent(held -> held.resize((int) recordBytes));
-            owner.send(response, recordBytes);
+            owner.send(reported.fromOwnFollower(response), recordBytes);
         }
     }
 

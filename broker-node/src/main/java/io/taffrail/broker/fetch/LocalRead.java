@@ -243,16 +243,9 @@ final class LocalRead {
     }
 
     private void answer() {
-        response.setNext(
-                        leaderState
-                                .map(FetchResponse::getNext)
-                                .filter(start -> start.getOffset() == nextOffset)
-                                .orElseGet(() -> Places.before(log, nextOffset)))
+        response.setNext(Places.before(log, nextOffset))
                 .setHighWatermark(log.endOffset())
-                .setLogStartOffset(
-                        Math.max(
-                                log.logStartOffset(),
-                                leaderState.map(FetchResponse::getLogStartOffset).orElse(0L)))
+                .setLogStartOffset(log.logStartOffset())
                 .setTopicId(log.partition().topicId().toString());
         // After the end of the epoch, the read may have found entries of another one.
         Optional<LogFailure> ended = log.ended();

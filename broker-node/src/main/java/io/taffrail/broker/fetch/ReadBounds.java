@@ -5,7 +5,6 @@ import static io.taffrail.broker.fetch.RequestFields.orDefault;
 import static io.taffrail.broker.fetch.RequestFields.requireNotNegative;
 
 import io.taffrail.api.v1.ReadRequest;
-import io.taffrail.api.v1.Routing;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.model.RefusedException;
 import java.time.Duration;
@@ -50,10 +49,5 @@ record ReadBounds(
                 Math.min(maxRecords, MAX_RECORDS),
                 Math.min(maxBytes, MAX_BYTES),
                 Duration.ofMillis(Math.min(maxWaitMs, MAX_WAIT_MS)));
-    }
-
-    /** Returns whether a broker that does not lead the partition may forward the request. */
-    boolean mayForward() {
-        return asked.getRouting() != Routing.ROUTING_DIRECT_ONLY;
     }
 }

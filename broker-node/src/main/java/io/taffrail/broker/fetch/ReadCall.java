@@ -12,6 +12,11 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.connection.ClientMemory;
 import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
+import io.taffrail.broker.fetch.ReplicaChooser.Choice;
+import io.taffrail.broker.fetch.ReplicaChooser.Leader;
+import io.taffrail.broker.fetch.ReplicaChooser.OwnFollower;
+import io.taffrail.broker.fetch.ReplicaChooser.RackFollower;
+import io.taffrail.broker.fetch.ReplicaChooser.Refusal;
 import io.taffrail.broker.forward.ForwardOutcome;
 import io.taffrail.broker.forward.Forwarding;
 import io.taffrail.broker.replication.api.PartitionLookup;
@@ -35,8 +40,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Read of a client, or of this broker. Chooses the replica (P29), and answers once. Its tasks run
- * on the readers, one at a time.
+ * Read of a client, or of this broker. Reads the replica that {@link ReplicaChooser} names, and
+ * answers once. Its tasks run on the readers, one at a time.
+ *
+ * <p>It is not a Fetch slot with one response, because a slot needs a stream with its thread, ticks
+ * and links to other brokers. Queues read again and again, and would set these up each time.
  */
 final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(ReadCall.class);
@@ -79,6 +87,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private volatile Executor readers; // through the queue of the log, if this broker leads
     private TopicPartition partition; // null until it is found
     private Optional<Elsewhere> leader = Optional.empty(); // empty if this broker leads
+    private ReplicaChooser replicas; // null unless another broker leads
     private StartPosition start; // exact once a broker has found it
     private Optional<LocalRead> here = Optional.empty();
     private Optional<FollowerRead> atFollower = Optional.empty();
@@ -183,22 +192,29 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     private void route(Elsewhere there) {
         leader = Optional.of(there);
-        if (isForLeader) {
-            readAtLeader(there);
-        } else if ((bounds.mayForward() || bounds.asked().getAllowFollower())
-                && ownLog(there, there.leaderEpoch()).isPresent()) {
-            findStart(there);
-        } else if (bounds.mayForward()) {
-            services.nearby()
-                    .inRack(there.partition())
-                    .ifPresentOrElse(broker -> readAt(broker, there), () -> readAtLeader(there));
-        } else {
-            fail(there.notLeader());
+        ReadRequest asked = bounds.asked();
+        replicas =
+                new ReplicaChooser(
+                        services.nearby(),
+                        there,
+                        asked.getIsolation(),
+                        asked.getRouting(),
+                        asked.getAllowFollower());
+        read(isForLeader ? replicas.leaderOnly() : replicas.nearest(there.leaderEpoch()));
+    }
+
+    private void read(Choice choice) {
+        Elsewhere there = leader.orElseThrow();
+        switch (choice) {
+            case OwnFollower _ -> findStart(there);
+            case RackFollower follower -> readAt(follower.broker(), there);
+            case Leader _ -> readAtLeader(there);
+            case Refusal refusal -> fail(refusal.failure());
         }
     }
 
-    private Optional<ReadableLog> ownLog(Elsewhere there, int leaderEpoch) {
-        return services.nearby().own(there.partition(), leaderEpoch, bounds.asked().getIsolation());
+    private void returnToLeader() {
+        read(replicas.leaderOnly());
     }
 
     private void findStart(Elsewhere there) {
@@ -212,23 +228,25 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     private void onStart(ForwardOutcome<FetchResponse> outcome, Elsewhere there) {
         if (!(outcome instanceof ForwardOutcome.Answered<FetchResponse> answered)) {
-            readAtLeader(there);
+            returnToLeader();
             return;
         }
         FetchResponse state = answered.answer();
         start = StartPosition.newBuilder().setPosition(state.getNext()).build();
         partition = there.partition();
-        atFollower =
-                ownLog(there, state.getOpened().getLeaderEpoch())
-                        .map(log -> new FollowerRead(services, bounds, log, ofConnection, this));
-        atFollower.ifPresentOrElse(
-                read -> read.begin(state, waitLeft()), () -> readAtLeader(there));
+        if (replicas.nearest(state.getOpened().getLeaderEpoch()) instanceof OwnFollower own) {
+            FollowerRead read = new FollowerRead(services, bounds, own.log(), ofConnection, this);
+            atFollower = Optional.of(read);
+            read.begin(state, waitLeft());
+        } else {
+            returnToLeader();
+        }
     }
 
     /** Lets the leader answer instead of the follower (P28). */
     @Override
     public void onFollowerFailure() {
-        later(() -> readAtLeader(leader.orElseThrow()));
+        later(this::returnToLeader);
     }
 
     @Override
@@ -247,10 +265,6 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     // At another broker
 
     private void readAtLeader(Elsewhere there) {
-        if (!bounds.mayForward()) {
-            fail(there.notLeader());
-            return;
-        }
         forward(
                 request(waitLeft()).setAllowFollower(false),
                 TIME_TO_ANSWER,
@@ -292,7 +306,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
                             .isPresent()) {
                         services.nearby().avoid(broker);
                     }
-                    readAtLeader(there);
+                    returnToLeader();
                 });
     }
 

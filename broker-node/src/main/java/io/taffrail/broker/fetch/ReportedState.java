@@ -5,11 +5,12 @@ import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.PartitionEnds;
 import io.taffrail.api.v1.Position;
+import io.taffrail.api.v1.ReadResponse;
 import java.util.Optional;
 
 /**
- * State of a partition that a slot has reported to its client. Corrects responses so that a move to
- * another replica does not show (P28). Pure, and for one thread.
+ * State of a partition that a reader has got so far. Corrects responses so that a move to another
+ * replica does not show (P28). Pure, and for one thread.
  */
 final class ReportedState {
     private Opened opened; // null until the leader has accepted the start
@@ -70,6 +71,22 @@ final class ReportedState {
                             .setNext(raised.getNext()));
         }
         return note(raised.build());
+    }
+
+    /** Does the same for the answer to a Read. */
+    ReadResponse fromOwnFollower(ReadResponse response) {
+        FetchResponse raised =
+                fromOwnFollower(
+                        FetchResponse.newBuilder()
+                                .setNext(response.getNext())
+                                .setHighWatermark(response.getHighWatermark())
+                                .setLogStartOffset(response.getLogStartOffset())
+                                .build());
+        return response.toBuilder()
+                .setNext(raised.getNext())
+                .setHighWatermark(raised.getHighWatermark())
+                .setLogStartOffset(raised.getLogStartOffset())
+                .build();
     }
 
     private FetchResponse note(FetchResponse response) {

@@ -9,10 +9,14 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Opened;
-import io.taffrail.api.v1.Routing;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.Subscription;
 import io.taffrail.broker.fetch.NearbyReplicas.Neighbour;
+import io.taffrail.broker.fetch.ReplicaChooser.Choice;
+import io.taffrail.broker.fetch.ReplicaChooser.Leader;
+import io.taffrail.broker.fetch.ReplicaChooser.OwnFollower;
+import io.taffrail.broker.fetch.ReplicaChooser.RackFollower;
+import io.taffrail.broker.fetch.ReplicaChooser.Refusal;
 import io.taffrail.broker.forward.FetchLink;
 import io.taffrail.broker.forward.FetchLinks;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
@@ -50,6 +54,7 @@ final class RoutedFetchSlot implements FetchSlot {
     private final FetchOpen open;
     private final Credit credit;
     private final Elsewhere leader;
+    private final ReplicaChooser replicas;
     private final FetchLinks links;
     private final FetchParts parts;
     private final Owner owner;
@@ -76,6 +81,13 @@ final class RoutedFetchSlot implements FetchSlot {
         this.open = open;
         this.credit = credit;
         this.leader = leader;
+        this.replicas =
+                new ReplicaChooser(
+                        parts.services().nearby(),
+                        leader,
+                        open.getIsolation(),
+                        open.getRouting(),
+                        open.getAllowFollower());
         this.links = links;
         this.parts = parts.withResponses(response -> pass(response, parts));
         this.owner = owner;
@@ -98,32 +110,23 @@ final class RoutedFetchSlot implements FetchSlot {
                                 why ->
                                         parts.stream()
                                                 .later(() -> end(StatusTranslator.toStatus(why))));
-        if (ownLog().isPresent()) {
+        Choice nearest = nearest();
+        if (nearest instanceof OwnFollower) {
             route = new Starting(openAtLeader(leaveSource().setDemand(NO_CREDIT)));
         } else {
-            readElsewhere();
+            read(nearest);
         }
     }
 
     // Choice of the replica
 
-    private boolean mayForward() {
-        return open.getRouting() != Routing.ROUTING_DIRECT_ONLY;
-    }
-
-    /** Returns no log while a former read of it hangs, because each such read holds memory. */
-    private Optional<ReadableLog> ownLog() {
-        if (lastOwn.filter(former -> former.isStalled(nanoTime())).isPresent()) {
-            return Optional.empty();
+    /** Passes over the own follower while a former read of it hangs, because each holds memory. */
+    private Choice nearest() {
+        if (lastOwn.isPresent() && lastOwn.get().isStalled(nanoTime())) {
+            return replicas.nearestOfOthers();
         }
-        int epoch = reported.opened().map(Opened::getLeaderEpoch).orElse(leader.leaderEpoch());
-        return parts.services().nearby().own(leader.partition(), epoch, open.getIsolation());
-    }
-
-    private Optional<Neighbour> neighbour() {
-        return mayForward()
-                ? parts.services().nearby().inRack(leader.partition())
-                : Optional.empty();
+        return replicas.nearest(
+                reported.opened().map(Opened::getLeaderEpoch).orElse(leader.leaderEpoch()));
     }
 
     private void moveNearer() {
@@ -132,13 +135,11 @@ final class RoutedFetchSlot implements FetchSlot {
         if (ended || route instanceof AtOwn || reported.opened().isEmpty() || pauses) {
             return;
         }
-        Optional<ReadableLog> own = ownLog();
-        if (own.isPresent()) {
-            readOwn(own.get());
-        } else if (route instanceof Starting) {
-            readElsewhere();
-        } else if (route instanceof AtLeader) {
-            neighbour().ifPresent(this::readAt);
+        Choice nearest = nearest();
+        if (route instanceof Starting
+                || nearest instanceof OwnFollower
+                || (route instanceof AtLeader && nearest instanceof RackFollower)) {
+            read(nearest);
         }
     }
 
@@ -147,18 +148,15 @@ final class RoutedFetchSlot implements FetchSlot {
         boolean again = returns > 0 && nanoTime() - returnedNanos < 2 * BACKOFF.longest().toNanos();
         returns = again ? returns + 1 : 1;
         returnedNanos = nanoTime();
-        readAtLeader();
+        read(replicas.leaderOnly());
     }
 
-    private void readElsewhere() {
-        neighbour().ifPresentOrElse(this::readAt, this::readAtLeader);
-    }
-
-    private void readAtLeader() {
-        if (mayForward()) {
-            route = new AtLeader(openAtLeader(leaveSource()));
-        } else {
-            end(StatusTranslator.toStatus(leader.notLeader()));
+    private void read(Choice choice) {
+        switch (choice) {
+            case OwnFollower own -> readOwn(own.log());
+            case RackFollower follower -> readAt(follower.broker());
+            case Leader _ -> route = new AtLeader(openAtLeader(leaveSource()));
+            case Refusal refusal -> end(StatusTranslator.toStatus(refusal.failure()));
         }
     }
 
@@ -298,7 +296,7 @@ final class RoutedFetchSlot implements FetchSlot {
 
     /** Returns whether the client has chosen this follower, and leaves it after a short silence. */
     boolean owesHeartbeats() {
-        return route instanceof AtOwn && !mayForward();
+        return route instanceof AtOwn && !replicas.mayForward();
     }
 
     @Override
@@ -310,7 +308,7 @@ final class RoutedFetchSlot implements FetchSlot {
             returnToLeader();
         } else if (route instanceof AtOwn own) {
             own.source().onTick(nowNanos, quietNanos);
-        } else if (route instanceof Starting && !mayForward() && ownLog().isEmpty()) {
+        } else if (route instanceof Starting && nearest() instanceof Refusal) {
             returnToLeader(); // which this broker may be unable to reach
         } else {
             moveNearer();
