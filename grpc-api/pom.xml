@@ -51,6 +51,11 @@
       <optional>true</optional> <!-- users of the stubs choose their own transport -->
     </dependency>
     <dependency>
+      <groupId>org.yaml</groupId>
+      <artifactId>snakeyaml</artifactId>
+      <optional>true</optional> <!-- users of the stubs read no YAML -->
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

@@ -1,18 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.config;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
-import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
+import io.taffrail.api.yaml.InvalidYamlException;
+import io.taffrail.api.yaml.WrongEncodingException;
+import io.taffrail.api.yaml.YamlNodes;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
+import java.util.Set;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
  * Reader of the configuration file, which may contain {@code node.id: 3}, or {@code node:} and
@@ -21,30 +30,22 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
  */
 final class YamlSource {
     private final Path file;
-    private final YAMLParser parser;
     private final List<String> problems;
     private final List<GivenValue> given = new ArrayList<>();
+    private final Set<Node> seen = new HashSet<>(); // a node that comes again is an alias
 
-    private YamlSource(Path file, YAMLParser parser, List<String> problems) {
+    private YamlSource(Path file, List<String> problems) {
         this.file = file;
-        this.parser = parser;
         this.problems = problems;
     }
 
     static List<GivenValue> read(Path file, List<String> problems) {
         try {
-            String text = TextFile.decode(Files.readAllBytes(file));
-            try (YAMLParser parser = new YAMLFactory().createParser(text)) {
-                YamlSource source = new YamlSource(file, parser, problems);
-                source.readDocument();
-                return RelativePaths.resolve(file, source.given);
-            }
+            YamlSource source = new YamlSource(file, problems);
+            source.parse(Files.readAllBytes(file));
+            return RelativePaths.resolve(file, source.given);
         } catch (NoSuchFileException e) {
             problems.add(file + " does not exist");
-        } catch (TextFile.NotTextException e) {
-            problems.add(file + " line " + e.line() + " " + e.getMessage());
-        } catch (JsonProcessingException e) {
-            problems.add(file + " " + notYaml(e));
         } catch (AccessDeniedException e) {
             problems.add(file + " cannot be read: permission denied");
         } catch (IOException e) {
@@ -53,88 +54,103 @@ final class YamlSource {
         return List.of();
     }
 
-    /**
-     * Returns the line at which the parser stopped, and the reason. The exception's own message is
-     * not used, because it begins with the surrounding construct and the line of that construct.
-     */
-    private static String notYaml(JsonProcessingException e) {
-        if (e.getCause() instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
-            int line = marked.getProblemMark().getLine() + 1;
-            return "line "
-                    + line
-                    + (marked.getProblem().contains("TAB")
-                            ? " is indented with a tab: YAML takes spaces only"
-                            : " is not YAML: " + marked.getProblem());
+    private void parse(byte[] bytes) throws IOException {
+        try {
+            readDocuments(YamlNodes.readAll(new ByteArrayInputStream(bytes)));
+        } catch (InvalidYamlException e) {
+            problems.add(
+                    where(e.line().orElse(1))
+                            + (e.problem().contains("TAB")
+                                    ? " is indented with a tab: YAML takes spaces only"
+                                    : " is not YAML: " + e.problem()));
+        } catch (WrongEncodingException e) {
+            problems.add(firstWrongByte(bytes, e.expected()));
         }
-        int line = e.getLocation() == null ? 1 : e.getLocation().getLineNr();
-        return "line "
-                + line
-                + " is not YAML: "
-                + e.getOriginalMessage().lines().findFirst().orElse("");
     }
 
-    private void readDocument() throws IOException {
-        JsonToken token = parser.nextToken();
-        if (token == null || token == JsonToken.VALUE_NULL) {
+    /** Finds the line for the message, because a reader does not say where it has failed. */
+    private String firstWrongByte(byte[] bytes, Charset charset) {
+        ByteBuffer rest = ByteBuffer.wrap(bytes);
+        CharBuffer before = CharBuffer.allocate(bytes.length);
+        charset.newDecoder().decode(rest, before, true);
+        int line = 1 + (int) before.flip().chars().filter(c -> c == '\n').count();
+        return "%s is not %s: byte 0x%02x. Save the file as UTF-8"
+                .formatted(where(line), charset, rest.get());
+    }
+
+    private void readDocuments(List<Node> documents) {
+        if (documents.isEmpty() || YamlNodes.isNull(documents.getFirst())) {
             return;
         }
-        if (token != JsonToken.START_OBJECT) {
+        if (!(documents.getFirst() instanceof MappingNode root)) {
             problems.add(file + " contains no keys: expected lines such as 'node.id: 1'");
             return;
         }
-        readMap("");
-        if (parser.nextToken() != null) {
+        readMap("", root);
+        if (documents.size() > 1) {
             problems.add(
-                    where() + ": a second document begins here, but the file must have only one");
+                    where(documents.get(1))
+                            + ": a second document begins here, but the file must have only one");
         }
     }
 
-    private void readMap(String prefix) throws IOException {
-        while (parser.nextToken() != JsonToken.END_OBJECT) {
-            String key = prefix + parser.currentName();
-            String where = where();
-            JsonToken token = parser.nextToken();
-            if (token == JsonToken.START_OBJECT) {
-                readMap(key + ".");
-            } else if (token == JsonToken.START_ARRAY) {
-                given.add(new GivenValue(key, list(key), where));
-            } else if (token != JsonToken.VALUE_NULL || !ConfigTable.isPrefix(key)) {
-                given.add(new GivenValue(key, scalar(key, token), where));
-            } // else: a section in which every line is commented out
+    private void readMap(String prefix, MappingNode map) {
+        seen.add(map);
+        for (NodeTuple entry : map.getValue()) {
+            String where = where(entry.getKeyNode());
+            if (entry.getKeyNode() instanceof ScalarNode name && seen.add(name)) {
+                readValue(prefix + name.getValue(), entry.getValueNode(), where);
+            } else {
+                problems.add(where + " is not YAML: expected a name before the colon");
+            }
         }
     }
 
-    private String list(String key) throws IOException {
+    private void readValue(String key, Node value, String where) {
+        if (!seen.add(value)) {
+            given.add(new GivenValue(key, refuseAlias(key, value, where), where));
+        } else if (value instanceof MappingNode map) {
+            readMap(key + ".", map);
+        } else if (value instanceof SequenceNode list) {
+            given.add(new GivenValue(key, join(key, list, where), where));
+        } else if (!YamlNodes.isNull(value) || !ConfigTable.isPrefix(key)) {
+            given.add(new GivenValue(key, text((ScalarNode) value), where));
+        } // else: a section in which every line is commented out
+    }
+
+    private String join(String key, SequenceNode list, String where) {
         List<String> items = new ArrayList<>();
-        JsonToken token = parser.nextToken();
-        while (token != JsonToken.END_ARRAY) {
-            if (token.isScalarValue()) {
-                items.add(scalar(key, token));
+        for (Node item : list.getValue()) {
+            if (!seen.add(item)) {
+                items.add(refuseAlias(key, item, where));
+            } else if (item instanceof ScalarNode scalar) {
+                items.add(text(scalar));
             } else {
                 problems.add(
-                        where()
-                                + ": "
-                                + key
-                                + " contains a list of lists or maps: expected a list of values");
-                parser.skipChildren();
+                        "%s: %s contains a list of lists or maps: expected a list of values"
+                                .formatted(where(item), key));
             }
-            token = parser.nextToken();
         }
         return String.join(",", items);
     }
 
-    private String scalar(String key, JsonToken token) throws IOException {
-        if (parser.isCurrentAlias()) {
-            problems.add(
-                    where()
-                            + ": "
-                            + key
-                            + " is a YAML alias, which is not supported: write the value");
-        }
-        return token == JsonToken.VALUE_NULL ? "" : parser.getText().strip();
+    /** Notes the problem, and returns the name of the alias in place of a value. */
+    private String refuseAlias(String key, Node alias, String where) {
+        problems.add(
+                "%s: %s is a YAML alias, which is not supported: write the value"
+                        .formatted(where, key));
+        return alias.getAnchor();
     }
 
-    private String where() {
-        return file + " line " + parser.currentTokenLocation().getLineNr();
+    private static String text(ScalarNode value) {
+        return YamlNodes.isNull(value) ? "" : value.getValue().strip();
+    }
+
+    private String where(Node node) {
+        return where(YamlNodes.lineOf(node));
+    }
+
+    private String where(int line) {
+        return file + " line " + line;
     }
 }

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
+import io.taffrail.api.yaml.InvalidYamlException;
+import io.taffrail.api.yaml.WrongEncodingException;
+import io.taffrail.api.yaml.YamlNodes;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -11,17 +13,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.Node;
 import org.yaml.snakeyaml.nodes.NodeTuple;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
-import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.reader.UnicodeReader;
 
 /**
  * Part of a YAML document. Values stay text, so that a topic {@code no} or {@code 1.10} keeps its
@@ -31,39 +27,23 @@ import org.yaml.snakeyaml.reader.UnicodeReader;
  * @param line line of the key, or of an item in a list
  */
 record Element(String path, int line, Node node) {
-    /** Reads one document of at most 3 Mi characters, which is the parser's limit. */
     static Element read(InputStream in) throws IOException, Mistake {
-        LoaderOptions options = new LoaderOptions();
-        options.setMergeOnCompose(true);
-        options.setMaxAliasesForCollections(100_000); // the depth that is read is fixed
         try {
-            Node root = new Yaml(options).compose(new UnicodeReader(in));
-            if (root == null) {
+            Optional<Node> root = YamlNodes.readMerged(in);
+            if (root.isEmpty()) {
                 throw new Mistake(
                         1, "the file is empty; expected topics, queues, users, rules or quotas");
             }
-            return new Element("", lineOf(root), root);
-        } catch (MarkedYAMLException e) { // its message quotes the file, which may be a secret
-            String context = e.getContext() == null ? "" : e.getContext() + ", ";
-            int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            throw new Mistake(line, "not valid YAML: " + context + e.getProblem());
-        } catch (YAMLException e) {
-            if (e.getCause() instanceof CharacterCodingException) {
-                throw new Mistake(1, "the file has another encoding: save it as UTF-8");
-            }
-            if (e.getCause() instanceof IOException unreadable) {
-                throw unreadable;
-            }
-            throw new Mistake(1, "not valid YAML: " + e.getMessage());
+            return new Element("", YamlNodes.lineOf(root.get()), root.get());
+        } catch (InvalidYamlException e) {
+            throw new Mistake(e.line().orElse(1), "not valid YAML: " + e.getMessage());
+        } catch (WrongEncodingException e) {
+            throw new Mistake(1, "the file has another encoding: save it as UTF-8");
         }
     }
 
-    private static int lineOf(Node node) {
-        return node.getStartMark().getLine() + 1;
-    }
-
     private boolean isEmpty() {
-        return node.getTag().equals(Tag.NULL);
+        return YamlNodes.isNull(node);
     }
 
     /** Returns the entries of a mapping. An empty value has none. */
@@ -83,7 +63,7 @@ record Element(String path, int line, Node node) {
             Element value =
                     new Element(
                             path.isEmpty() ? name : path + "." + name,
-                            lineOf(key),
+                            YamlNodes.lineOf(key),
                             entry.getValueNode());
             Element before = entries.put(name, value);
             if (before != null) {
@@ -143,7 +123,9 @@ record Element(String path, int line, Node node) {
                     .forEach(item ->
                             items.add(
                                     new Element(
-                                            path + "[" + items.size() + "]", lineOf(item), item)));
+                                            path + "[" + items.size() + "]",
+                                            YamlNodes.lineOf(item),
+                                            item)));
         } else if (!isEmpty()) {
             throw mistake("expected a list, with '- ' before each item");
         }

@@ -1,30 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
+import io.taffrail.api.yaml.InvalidYamlException;
+import io.taffrail.api.yaml.WrongEncodingException;
+import io.taffrail.api.yaml.YamlNodes;
 import java.io.FileInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.util.Collections;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.yaml.snakeyaml.DumperOptions;
-import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
-import org.yaml.snakeyaml.constructor.SafeConstructor;
-import org.yaml.snakeyaml.error.MarkedYAMLException;
-import org.yaml.snakeyaml.error.YAMLException;
+import org.yaml.snakeyaml.nodes.MappingNode;
+import org.yaml.snakeyaml.nodes.Node;
+import org.yaml.snakeyaml.nodes.NodeTuple;
+import org.yaml.snakeyaml.nodes.ScalarNode;
+import org.yaml.snakeyaml.nodes.SequenceNode;
 import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.representer.Representer;
-import org.yaml.snakeyaml.resolver.Resolver;
 
 /** Contents of a file with profiles. Each mistake in it is an {@link IllegalArgumentException}. */
 final class ClientProfileFile {
@@ -32,17 +31,19 @@ final class ClientProfileFile {
             List.of("bootstrap", "tls-ca", "tls-cert", "tls-key", "token-file", "rack");
 
     private final Path path;
-    private final Map<String, Map<?, ?>> profiles = new TreeMap<>();
+    private final Map<String, Map<String, Node>> profiles = new TreeMap<>();
 
-    private ClientProfileFile(Path path, Object document) {
+    private ClientProfileFile(Path path, Optional<Node> document) {
         this.path = path;
-        mapping(document)
-                .forEach((name, keys) -> profiles.put(String.valueOf(name), mapping(keys)));
+        if (document.isPresent()) {
+            mapping(document.get()).forEach((name, keys) -> profiles.put(name, mapping(keys)));
+        }
     }
 
     /** Reads the file. One that does not exist has no profiles, unless it is {@code required}. */
     static ClientProfileFile read(Path path, boolean required) {
-        return new ClientProfileFile(path, required || mayExist(path) ? parse(path) : null);
+        return new ClientProfileFile(
+                path, required || mayExist(path) ? parse(path) : Optional.empty());
     }
 
     /** Returns true also for a broken link, and for a folder that this user may not open. */
@@ -65,9 +66,7 @@ final class ClientProfileFile {
             throw lacks(name);
         }
         Map<String, String> values = new HashMap<>();
-        profiles.get(name)
-                .forEach((key, value) ->
-                        values.put(String.valueOf(key), text(name, String.valueOf(key), value)));
+        profiles.get(name).forEach((key, value) -> values.put(key, text(name, key, value)));
         values.values().removeIf(String::isBlank);
         return values;
     }
@@ -77,23 +76,28 @@ final class ClientProfileFile {
                 "%s has no profile '%s', only %s".formatted(path, name, names()));
     }
 
-    private String text(String name, String key, Object value) {
+    private String text(String name, String key, Node value) {
         if (!KEYS.contains(key)) {
             throw new IllegalArgumentException(
                     "%s, profile '%s': there is no key '%s', only %s"
                             .formatted(path, name, key, KEYS));
         }
-        List<?> items = value instanceof List<?> list ? list : Collections.singletonList(value);
+        List<Node> items = value instanceof SequenceNode list ? list.getValue() : List.of(value);
         boolean isAddress = key.equals("bootstrap");
         if ((items.size() > 1 && !isAddress)
-                || !items.stream().allMatch(item -> item == null || item instanceof String)) {
+                || !items.stream().allMatch(ClientProfileFile::isText)) {
             throw new IllegalArgumentException(
                     "%s, profile '%s': %s must be %s".formatted(path, name, key, expected(key)));
         }
         return items.stream()
-                .filter(Objects::nonNull)
-                .map(Object::toString)
+                .filter(item -> !YamlNodes.isNull(item))
+                .map(item -> ((ScalarNode) item).getValue())
                 .collect(Collectors.joining(","));
+    }
+
+    /** Returns false also for a value such as {@code !env HOST}, whose tag would have no effect. */
+    private static boolean isText(Node node) {
+        return node instanceof ScalarNode && node.getTag().startsWith(Tag.PREFIX);
     }
 
     private static String expected(String key) {
@@ -104,58 +108,48 @@ final class ClientProfileFile {
         };
     }
 
-    private Map<?, ?> mapping(Object value) {
-        if (value != null && !(value instanceof Map)) {
-            throw new IllegalArgumentException(
-                    path
-                            + " must contain names of profiles, such as 'default:', each with its keys indented below");
+    private Map<String, Node> mapping(Node node) {
+        Map<String, Node> entries = new LinkedHashMap<>();
+        if (YamlNodes.isNull(node)) {
+            return entries;
         }
-        return value == null ? Map.of() : (Map<?, ?>) value;
+        if (!(node instanceof MappingNode mapping)) {
+            throw notProfiles();
+        }
+        for (NodeTuple entry : mapping.getValue()) {
+            if (!(entry.getKeyNode() instanceof ScalarNode key)) {
+                throw notProfiles();
+            }
+            if (entries.put(key.getValue(), entry.getValueNode()) != null) {
+                throw notYaml(
+                        path,
+                        "line %d: while constructing a mapping, found duplicate key %s"
+                                .formatted(YamlNodes.lineOf(key), key.getValue()));
+            }
+        }
+        return entries;
     }
 
-    private static Object parse(Path path) {
-        LoaderOptions options = new LoaderOptions();
-        options.setAllowDuplicateKeys(false);
-        DumperOptions dumping = new DumperOptions();
+    private IllegalArgumentException notProfiles() {
+        return new IllegalArgumentException(
+                path
+                        + " must contain names of profiles, such as 'default:', each with its keys indented below");
+    }
+
+    private static Optional<Node> parse(Path path) {
         try (InputStream in = new FileInputStream(path.toFile())) {
-            return new Yaml(
-                            new SafeConstructor(options),
-                            new Representer(dumping),
-                            dumping,
-                            options,
-                            new TextResolver())
-                    .load(in);
+            return YamlNodes.readMerged(in);
+        } catch (InvalidYamlException e) {
+            String line = e.line().isPresent() ? "line " + e.line().getAsInt() + ": " : "";
+            throw notYaml(path, line + e.getMessage());
+        } catch (WrongEncodingException e) {
+            throw notYaml(path, "it has another encoding, such as Windows-1252: save it as UTF-8");
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot read the profiles: " + e.getMessage(), e);
-        } catch (YAMLException e) {
-            throw new IllegalArgumentException(path + " is not valid YAML: " + problem(e), e);
         }
     }
 
-    /**
-     * Returns one line, without SnakeYAML's excerpt: the file may be a secret that was named by
-     * mistake.
-     */
-    private static String problem(YAMLException e) {
-        if (e instanceof MarkedYAMLException marked && marked.getProblemMark() != null) {
-            return "line %d: %s%s"
-                    .formatted(
-                            marked.getProblemMark().getLine() + 1,
-                            marked.getContext() == null ? "" : marked.getContext() + ", ",
-                            marked.getProblem());
-        }
-        return e.getCause() instanceof CharacterCodingException
-                ? "it has another encoding, such as Windows-1252: save it as UTF-8"
-                : e.getMessage();
-    }
-
-    /** Resolver that keeps names such as {@code no} and {@code 1.10} as they are written. */
-    private static final class TextResolver extends Resolver {
-        @Override
-        protected void addImplicitResolvers() {
-            addImplicitResolver(Tag.MERGE, MERGE, "<");
-            addImplicitResolver(Tag.NULL, NULL, "~nN\0");
-            addImplicitResolver(Tag.NULL, EMPTY, null);
-        }
+    private static IllegalArgumentException notYaml(Path path, String problem) {
+        return new IllegalArgumentException(path + " is not valid YAML: " + problem);
     }
 }

@@ -87,6 +87,7 @@ class ClientProfileTest {
                     default: {bootstrap: a:1, tls-ca: [a, b]}       |      | must be
                     default: {bootstrap: a:1, bootstrap: b:1}       |      | duplicate key bootstrap
                     {p: {bootstrap: a:1}, p: {bootstrap: b:1}}      | p    | duplicate key p
+                    default: &d {<<: *d, bootstrap: a:1}            |      | merged into itself
                     profiles: {default: {bootstrap: a:1}}           |      | there is no key 'default'
                     Default: {bootstrap: a:1}                       |      | has no profile 'default'
                     """)

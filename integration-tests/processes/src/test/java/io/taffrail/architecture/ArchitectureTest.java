@@ -312,7 +312,10 @@ class ArchitectureTest {
                             DescribedPredicate.describe(
                                             "are of protobuf or gRPC",
                                             ArchitectureTest::isOfTheWire)
-                                    .and(resideOutsideOfPackages("io.taffrail.api.transport")));
+                                    .and(
+                                            resideOutsideOfPackages(
+                                                    "io.taffrail.api.transport",
+                                                    "io.taffrail.api.yaml")));
 
     @ArchTest
     static final ArchRule THE_PARTS_OF_THE_CLIENT_DO_NOT_KNOW_WHAT_CREATES_THEM =
