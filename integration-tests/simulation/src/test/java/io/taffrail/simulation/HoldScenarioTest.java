@@ -32,6 +32,7 @@ import io.taffrail.api.v1.PutQueueRequest;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.api.v1.ResetQueueRequest;
+import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.backup.BackupPlan;
 import io.taffrail.broker.coordinator.calls.GroupFigures;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -203,22 +205,26 @@ final class HoldScenarioTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void anOutageDoesNotCountAsAge(boolean restartsDuringIt) {
+    @CsvSource({"controller, false", "controller, true", "coordinators, false"})
+    void anOutageDoesNotCountAsAge(String cause, boolean restartsDuringIt) {
         createOnBrokerZero("clicks", Map.of());
         create("mail", Map.of());
         createPausedQueue();
         append("clicks", "click", "x");
         pass(DAY.multipliedBy(2));
         SimBroker survivor = leader("clicks");
+        List<? extends SimNode> down =
+                cause.equals("controller")
+                        ? List.of(fleet.controller())
+                        : fleet.brokers().subList(1, 3);
 
-        fleet.controller().kill();
+        down.forEach(SimNode::kill);
         passUnread(DAY.multipliedBy(30));
         if (restartsDuringIt) {
             survivor.kill();
             survivor.start();
         }
-        fleet.controller().start();
+        down.forEach(SimNode::start);
 
         requireFiveMoreDays("clicks");
     }
@@ -253,7 +259,7 @@ final class HoldScenarioTest {
 
     /** Gives the brokers time to notice an outage, and to store how long it has lasted. */
     private void passUnread(Duration time) {
-        world.scheduler().runFor(Duration.ofSeconds(15));
+        world.scheduler().runFor(Duration.ofSeconds(75)); // a shorter one counts as age
         fleet.leap(time);
         world.scheduler().runFor(Duration.ofSeconds(65));
     }
