@@ -802,7 +802,7 @@
       <modules>
         <module>deploy/tests</module>
         <module>integration-tests/browser</module>
-        <module>integration-tests/benchmarks</module>
+        <module>benchmarks</module>
       </modules>
     </profile>
     <profile>
@@ -817,7 +817,7 @@
       <modules>
         <module>deploy/tests</module>
         <module>integration-tests/browser</module>
-        <module>integration-tests/benchmarks</module>
+        <module>benchmarks</module>
       </modules>
       <properties>
         <distribution.phase>none</distribution.phase>

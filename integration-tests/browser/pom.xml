@@ -16,13 +16,13 @@
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
-      <artifactId>integration-tests</artifactId>
+      <artifactId>process-tests</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
-      <artifactId>integration-tests</artifactId>
+      <artifactId>process-tests</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

@@ -9,8 +9,8 @@
     <version>2.0.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>integration-tests</artifactId>
-  <name>Taffrail: integration-tests</name>
+  <artifactId>process-tests</artifactId>
+  <name>Taffrail: process-tests</name>
   <description>Drivers of real node processes, the tests that use them, and the architecture test</description>
 
   <properties>

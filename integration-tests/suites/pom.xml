@@ -38,7 +38,7 @@
     </dependency>
     <dependency>
       <groupId>io.taffrail</groupId>
-      <artifactId>integration-tests</artifactId>
+      <artifactId>process-tests</artifactId>
       <version>${project.version}</version>
       <type>pom</type>
       <scope>test</scope>

@@ -230,7 +230,7 @@ enum Toolchain {
     static final Path CLIENTS = ROOT.resolve("clients");
     private static final Path EXAMPLES = CLIENTS.resolve("examples");
     private static final Path ADAPTERS = ROOT.resolve("integration-tests/conformance");
-    private static final Path BENCHMARKS = ROOT.resolve("integration-tests/benchmarks/clients");
+    private static final Path BENCHMARKS = ROOT.resolve("benchmarks/clients");
     private static final Path RELEASE_SCRIPT = ROOT.resolve("dist/dependencies.py");
     private static final String STATICCHECK =
             "honnef.co/go/tools/cmd/staticcheck@" + System.getProperty("staticcheck.version");

@@ -85,7 +85,7 @@ class KafkaRestartIT {
                         "cp",
                         "-R",
                         OtherClientsIT.SCRIPTS.resolve("restart") + "/.",
-                        "../benchmarks/clients/package.json",
+                        "../../benchmarks/clients/package.json",
                         folder)
                 .run()
                 .requireDone();

@@ -28,7 +28,7 @@ class OtherClientsIT {
     static final Path SCRIPTS = Path.of("../conformance/kafka").toAbsolutePath().normalize();
 
     /** Versions are those of the benchmarks. */
-    static final Path BENCHMARKS = Path.of("../benchmarks/clients").toAbsolutePath().normalize();
+    static final Path BENCHMARKS = Path.of("../../benchmarks/clients").toAbsolutePath().normalize();
 
     /**
      * Tests of franz-go that need what the gateway does not offer. The two of patterns expect the

@@ -18,7 +18,7 @@ class TroubleshootingPageTest {
     private static final Pattern ROW = Pattern.compile("(?m)^\\| `([^`]+)` \\|");
     private static final Pattern PRODUCT =
             Pattern.compile(
-                    "bin/.*|(?!integration-tests/).*/src/main/java/.*|clients/python/src/taffrail/\\w+\\.py");
+                    "bin/.*|(?!integration-tests/|benchmarks/).*/src/main/java/.*|clients/python/src/taffrail/\\w+\\.py");
 
     /** End of a string literal and start of the next one, where a long message is wrapped. */
     private static final Pattern WRAP = Pattern.compile("\"\\s*\\+?\\s*f?\"");

@@ -179,7 +179,7 @@ class MonitoringIT {
         assertThat(page)
                 .as(
                         "docs/reference/metrics.md is out of date; to write it again: mvn verify -pl"
-                                + " :integration-tests -am -Dit.test=MonitoringIT -D"
+                                + " :process-tests -am -Dit.test=MonitoringIT -D"
                                 + WRITE
                                 + "=true")
                 .isEqualTo(text);

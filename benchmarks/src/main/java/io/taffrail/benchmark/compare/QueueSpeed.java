@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Benchmark of work queues. Run it with {@code integration-tests/bench.sh queues}. {@code
+ * Benchmark of work queues. Run it with {@code benchmarks/bench.sh queues}. {@code
  * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a
  * failure.
  */

@@ -7,16 +7,15 @@
     <groupId>io.taffrail</groupId>
     <artifactId>taffrail</artifactId>
     <version>2.0.0-SNAPSHOT</version>
-    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>benchmarks</artifactId>
   <name>Taffrail: benchmarks</name>
-  <description>Benchmarks of the store, of failover, of security, of tiered storage and of the console, and the comparisons with Kafka and NATS. Run them with ../bench.sh.</description>
+  <description>Benchmarks of the store, of failover, of security, of tiered storage and of the console, and the comparisons with Kafka and NATS. Run them with bench.sh.</description>
 
   <dependencies>
     <dependency>
       <groupId>io.taffrail</groupId>
-      <artifactId>integration-tests</artifactId>
+      <artifactId>process-tests</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

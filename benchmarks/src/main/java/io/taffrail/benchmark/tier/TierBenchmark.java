@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
 /**
- * Benchmark of tiered storage. Run it with {@code integration-tests/bench.sh tier}. {@code
+ * Benchmark of tiered storage. Run it with {@code benchmarks/bench.sh tier}. {@code
  * docs/reference/benchmarks.md} describes the method. It keeps the nodes' folders only after a
  * failure.
  */

@@ -18,9 +18,8 @@
 # MVN_ARGS (such as -o) go to Maven, JAVA_ARGS to the measured JVM, NODE_ARGS to the nodes of "tier".
 set -euo pipefail
 
-here=$(CDPATH= cd -P -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)
-root=$(dirname "$here")
-module=$here/benchmarks
+module=$(CDPATH= cd -P -- "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+root=$(dirname "$module")
 class_path_file=$module/target/benchmark-class-path
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 
