@@ -2,11 +2,11 @@
 package io.taffrail.benchmark.compare;
 
 import io.taffrail.benchmark.SlowForceFileSystem;
-import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.node.Node;
 import io.taffrail.broker.node.NodeEnvironment;
-import io.taffrail.broker.peer.NettyChannelFactory;
-import io.taffrail.broker.storage.Machine;
+import io.taffrail.broker.node.config.NodeConfig;
+import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
 import java.time.Duration;

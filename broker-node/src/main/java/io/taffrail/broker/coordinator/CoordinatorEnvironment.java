@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.group.CoordinatorRules;
-import io.taffrail.broker.group.GroupTimeouts;
-import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.share.ShareLeaders;
+import io.taffrail.broker.coordinator.decide.CoordinatorRules;
+import io.taffrail.broker.coordinator.state.GroupTimeouts;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.transactions.parts.ShareLeaders;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.group.GroupTimeouts;
-import io.taffrail.broker.group.Moment;
+import io.taffrail.broker.coordinator.state.GroupTimeouts;
+import io.taffrail.broker.coordinator.state.Moment;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.time.Duration;

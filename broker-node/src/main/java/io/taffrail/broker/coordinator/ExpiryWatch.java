@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.group.Decision;
-import io.taffrail.broker.group.Downtime;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.Moment;
-import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.coordinator.state.Decision;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.Reply;
+import io.taffrail.broker.groups.decide.Downtime;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

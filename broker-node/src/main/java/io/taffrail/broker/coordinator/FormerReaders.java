@@ -3,12 +3,12 @@ package io.taffrail.broker.coordinator;
 
 import com.google.common.collect.Iterables;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.group.Claim;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.GroupTable;
-import io.taffrail.broker.group.PartitionId;
-import io.taffrail.broker.group.Reply;
-import io.taffrail.broker.task.FormerQueue;
+import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupTable;
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.Reply;
+import io.taffrail.broker.queues.decide.FormerQueue;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;

@@ -3,8 +3,8 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.GroupTable;
+import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.Partitions;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.Decision;
-import io.taffrail.broker.group.Message;
-import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.Decision;
+import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.Reply;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 

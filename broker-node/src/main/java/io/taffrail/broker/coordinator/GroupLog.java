@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.fetch.StoredBatch;
-import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.group.GroupTable;
+import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.coordinator.state.GroupTable;
+import io.taffrail.broker.records.fetch.StoredBatch;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;

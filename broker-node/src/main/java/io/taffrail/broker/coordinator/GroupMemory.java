@@ -2,11 +2,11 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.Decision;
-import io.taffrail.broker.group.GroupLimits;
-import io.taffrail.broker.group.Room;
-import io.taffrail.broker.group.StartQuery;
+import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.Decision;
+import io.taffrail.broker.coordinator.state.GroupLimits;
+import io.taffrail.broker.coordinator.state.Room;
+import io.taffrail.broker.coordinator.state.StartQuery;
 import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Optional;

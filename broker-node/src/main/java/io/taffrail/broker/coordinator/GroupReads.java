@@ -3,9 +3,9 @@ package io.taffrail.broker.coordinator;
 
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.Principals;
-import io.taffrail.broker.group.WriterTable;
+import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.Principals;
+import io.taffrail.broker.coordinator.state.WriterTable;
 import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Optional;

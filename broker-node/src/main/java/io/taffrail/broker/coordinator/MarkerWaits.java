@@ -2,8 +2,8 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.group.WriterEntry;
-import io.taffrail.broker.group.WriterTable;
+import io.taffrail.broker.coordinator.state.WriterEntry;
+import io.taffrail.broker.coordinator.state.WriterTable;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;

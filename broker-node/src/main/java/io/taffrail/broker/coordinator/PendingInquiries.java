@@ -3,9 +3,9 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.WriterRequest;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.PendingTable;
-import io.taffrail.broker.group.StageEvent;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.PendingTable;
+import io.taffrail.broker.coordinator.state.StageEvent;
 import io.taffrail.model.batch.WriterIds;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,13 +2,13 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.ShareResult;
-import io.taffrail.broker.group.Decision;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.group.WriterEntry;
-import io.taffrail.broker.group.WriterShare;
-import io.taffrail.broker.group.WriterTable;
-import io.taffrail.broker.share.ShareLeaders;
+import io.taffrail.broker.coordinator.state.Decision;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.coordinator.state.WriterEntry;
+import io.taffrail.broker.coordinator.state.WriterShare;
+import io.taffrail.broker.coordinator.state.WriterTable;
+import io.taffrail.broker.transactions.parts.ShareLeaders;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;

@@ -2,14 +2,14 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.broker.coordinator.LogViews.Lookup;
-import io.taffrail.broker.group.Claim;
-import io.taffrail.broker.group.CoordinatorState;
-import io.taffrail.broker.group.Decision;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.group.GroupTable;
-import io.taffrail.broker.group.LogView;
-import io.taffrail.broker.group.PartitionId;
+import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.Decision;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.coordinator.state.GroupTable;
+import io.taffrail.broker.coordinator.state.LogView;
+import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;

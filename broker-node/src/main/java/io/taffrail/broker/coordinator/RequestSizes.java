@@ -9,7 +9,7 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.SettleRequest;
-import io.taffrail.broker.group.Message;
+import io.taffrail.broker.coordinator.state.Message;
 
 /** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
 public final class RequestSizes {

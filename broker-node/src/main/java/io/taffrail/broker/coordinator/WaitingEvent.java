@@ -2,8 +2,8 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
-import io.taffrail.broker.group.Event;
-import io.taffrail.broker.group.Reply;
+import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.Reply;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 import java.util.function.Consumer;

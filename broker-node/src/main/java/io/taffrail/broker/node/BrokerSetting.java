@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.node.config.NodeConfig;
+import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 

@@ -2,11 +2,11 @@
 package io.taffrail.broker.node;
 
 import io.taffrail.broker.ClusterClock;
-import io.taffrail.broker.config.ControllerAddress;
-import io.taffrail.broker.forward.Forwarding;
-import io.taffrail.broker.metadata.ClusterState;
-import io.taffrail.broker.metadata.ControllerChannels;
-import io.taffrail.broker.peer.PeerChannels;
+import io.taffrail.broker.node.config.ControllerAddress;
+import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.state.metadata.ClusterState;
+import io.taffrail.broker.state.metadata.ControllerChannels;
+import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.model.HostPort;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.admin.DirectoryReport;
-import io.taffrail.broker.lifecycle.FaultReporter;
+import io.taffrail.broker.admin.health.DirectoryReport;
 import io.taffrail.broker.replication.Replicas;
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.Stray;
+import io.taffrail.broker.replication.lifecycle.FaultReporter;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.Stray;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
 import java.io.IOException;

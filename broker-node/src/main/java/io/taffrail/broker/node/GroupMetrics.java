@@ -11,7 +11,7 @@ import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.broker.coordinator.GroupMemory;
-import io.taffrail.broker.coordinator.calls.GroupFigures;
+import io.taffrail.broker.groups.service.GroupFigures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;

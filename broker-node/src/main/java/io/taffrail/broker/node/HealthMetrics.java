@@ -9,7 +9,7 @@ import io.taffrail.api.HealthKind;
 import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
-import io.taffrail.broker.admin.ClusterVerdict;
+import io.taffrail.broker.admin.health.ClusterVerdict;
 import io.taffrail.controller.ControllerNode;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -2,14 +2,14 @@
 package io.taffrail.broker.node;
 
 import io.taffrail.broker.TimeLimit;
-import io.taffrail.broker.admin.DiskProblem;
-import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.config.Role;
-import io.taffrail.broker.lifecycle.BrokerIdentity;
-import io.taffrail.broker.lifecycle.BrokerSession;
-import io.taffrail.broker.lifecycle.PeerReach;
-import io.taffrail.broker.metadata.MetadataFollower;
+import io.taffrail.broker.admin.health.DiskProblem;
+import io.taffrail.broker.node.config.NodeConfig;
+import io.taffrail.broker.node.config.Role;
 import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.lifecycle.BrokerIdentity;
+import io.taffrail.broker.replication.lifecycle.BrokerSession;
+import io.taffrail.broker.replication.lifecycle.PeerReach;
+import io.taffrail.broker.state.metadata.MetadataFollower;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.MetadataChange;

@@ -4,7 +4,7 @@ package io.taffrail.broker.node;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.taffrail.broker.http.HttpEndpoints;
+import io.taffrail.broker.transport.http.HttpEndpoints;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.util.List;

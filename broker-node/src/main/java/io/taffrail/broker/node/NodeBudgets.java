@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.coordinator.calls.GroupFigures;
+import io.taffrail.broker.groups.service.GroupFigures;
 import io.taffrail.controller.placement.ReplicaCensus;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.cluster.MetadataImage;

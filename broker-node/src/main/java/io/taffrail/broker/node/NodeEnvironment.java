@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.backup.BackupPlan;
-import io.taffrail.broker.group.CoordinatorRules;
-import io.taffrail.broker.metadata.ImageRule;
-import io.taffrail.broker.partition.ReplicaRules;
-import io.taffrail.broker.peer.ChannelFactory;
-import io.taffrail.broker.peer.NettyChannelFactory;
-import io.taffrail.broker.storage.Machine;
-import io.taffrail.broker.stream.ServingPath;
-import io.taffrail.broker.tier.TierPlan;
+import io.taffrail.broker.backups.take.BackupPlan;
+import io.taffrail.broker.coordinator.decide.CoordinatorRules;
+import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.tier.TierPlan;
+import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.metadata.ImageRule;
+import io.taffrail.broker.transport.peer.ChannelFactory;
+import io.taffrail.broker.transport.peer.NettyChannelFactory;
+import io.taffrail.broker.transport.stream.ServingPath;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;

@@ -4,11 +4,11 @@ package io.taffrail.broker.node;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.transport.KafkaTls;
-import io.taffrail.broker.admin.KafkaBatchLimit;
-import io.taffrail.broker.config.KafkaConfig;
-import io.taffrail.broker.config.NodeConfig;
+import io.taffrail.broker.admin.health.KafkaBatchLimit;
+import io.taffrail.broker.node.config.KafkaConfig;
+import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.security.NodeSecurity;
-import io.taffrail.broker.server.ApiServer;
+import io.taffrail.broker.transport.server.ApiServer;
 import java.io.IOException;
 import java.util.Optional;
 

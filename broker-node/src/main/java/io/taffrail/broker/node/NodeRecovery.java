@@ -2,8 +2,8 @@
 package io.taffrail.broker.node;
 
 import io.taffrail.broker.coordinator.GroupTopic;
-import io.taffrail.broker.storage.Machine;
-import io.taffrail.broker.storage.StoppedDirectory;
+import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.StoppedDirectory;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.RecoveryDecision;

@@ -7,7 +7,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.taffrail.broker.stream.BatchingExecutor;
+import io.taffrail.broker.transport.stream.BatchingExecutor;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.lifecycle.BrokerSession;
-import io.taffrail.broker.lifecycle.FaultReporter;
-import io.taffrail.broker.lifecycle.PeerReach;
-import io.taffrail.broker.metadata.ClusterState;
 import io.taffrail.broker.replication.ReplicaCounts;
+import io.taffrail.broker.replication.lifecycle.BrokerSession;
+import io.taffrail.broker.replication.lifecycle.FaultReporter;
+import io.taffrail.broker.replication.lifecycle.PeerReach;
+import io.taffrail.broker.state.metadata.ClusterState;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.config.ConfigException;
-import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.config.RelativePaths;
+import io.taffrail.broker.node.config.ConfigException;
+import io.taffrail.broker.node.config.NodeConfig;
+import io.taffrail.broker.node.config.RelativePaths;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

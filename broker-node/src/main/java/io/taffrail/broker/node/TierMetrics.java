@@ -4,8 +4,8 @@ package io.taffrail.broker.node;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.taffrail.broker.tier.BrokerTiers;
-import io.taffrail.broker.tier.TierHealth;
+import io.taffrail.broker.replication.tier.BrokerTiers;
+import io.taffrail.broker.replication.tier.TierHealth;
 
 /** Metrics of a broker's tiered partitions and of its requests to the object store. */
 final class TierMetrics {

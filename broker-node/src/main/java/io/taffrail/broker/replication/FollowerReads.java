@@ -2,13 +2,13 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.ServingFollowers;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaListeners;
-import io.taffrail.broker.stream.LogQueues;
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.decide.ServingFollowers;
+import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;

@@ -2,8 +2,6 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.partition.FollowerState;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
@@ -11,7 +9,9 @@ import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.replication.api.RoleFence;
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerState;
+import io.taffrail.broker.replication.tier.PartitionTier;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;

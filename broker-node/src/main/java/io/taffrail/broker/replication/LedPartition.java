@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.partition.LeaderState.Standing;
+import io.taffrail.broker.replication.decide.LeaderState.Standing;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.PartitionEntry;

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.PartitionTier;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.DamagedRange;

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.metadata.MissingTopic;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
 import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.tier.PartitionTier;
-import io.taffrail.broker.tier.TierLeadership;
+import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.TierLeadership;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.MissingTopic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import static io.taffrail.broker.replication.UpkeepQueue.AGAIN;
 import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
 
-import io.taffrail.broker.hold.Holds;
+import io.taffrail.broker.replication.hold.Holds;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;

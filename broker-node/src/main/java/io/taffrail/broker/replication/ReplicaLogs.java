@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.DataDirectoryException;
-import io.taffrail.broker.storage.TierMarkFile;
+import io.taffrail.broker.MemoryPlan;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.DataDirectoryException;
+import io.taffrail.broker.state.directory.TierMarkFile;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.KeptEntries;
 import io.taffrail.logstore.LogConfig;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.partition.ClusterMembers;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.decide.ClusterMembers;
 import io.taffrail.broker.replication.leader.DoubtfulShares;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.PartitionLog;

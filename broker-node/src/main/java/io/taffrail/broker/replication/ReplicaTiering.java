@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
-import io.taffrail.broker.storage.TierMarkFile;
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.state.directory.TierMarkFile;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.cluster.MetadataImage;

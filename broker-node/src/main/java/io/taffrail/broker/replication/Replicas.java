@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.hold.Holds;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.SalvageResult;
+import io.taffrail.broker.replication.hold.Holds;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.storage.DataDirectoryException;
-import io.taffrail.broker.storage.StrayRule;
-import io.taffrail.broker.tier.Admission;
-import io.taffrail.broker.tier.TierLeadership;
+import io.taffrail.broker.replication.tier.Admission;
+import io.taffrail.broker.replication.tier.TierLeadership;
+import io.taffrail.broker.state.directory.DataDirectoryException;
+import io.taffrail.broker.state.directory.StrayRule;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.ResourceExhaustedException;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.api.ReplicationSources;
 import io.taffrail.broker.replication.leader.LeaderReplica;
+import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;

@@ -4,7 +4,7 @@ package io.taffrail.broker.security;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.taffrail.broker.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.NoMetadata;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

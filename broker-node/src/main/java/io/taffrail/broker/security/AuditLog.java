@@ -17,7 +17,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.taffrail.broker.connection.ProxiedCalls;
+import io.taffrail.broker.transport.connection.ProxiedCalls;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;

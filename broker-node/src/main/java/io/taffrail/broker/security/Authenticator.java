@@ -7,7 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.grpc.Attributes;
 import io.grpc.Grpc;
 import io.grpc.ServerCall;
-import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.model.Clock;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.AccessPolicy;

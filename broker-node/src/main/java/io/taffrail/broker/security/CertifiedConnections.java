@@ -3,7 +3,7 @@ package io.taffrail.broker.security;
 
 import com.google.common.collect.MapMaker;
 import io.netty.channel.Channel;
-import io.taffrail.broker.connection.TransportMemory;
+import io.taffrail.broker.transport.connection.TransportMemory;
 import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertStore;

@@ -9,7 +9,7 @@ import com.google.common.hash.HashCode;
 import com.google.common.hash.HashFunction;
 import com.google.common.hash.Hashing;
 import com.ongres.scram.common.ScramFunctions;
-import io.taffrail.broker.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.NoMetadata;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;

@@ -8,7 +8,7 @@ import io.taffrail.api.Pacing;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ProduceResponse;
 import io.taffrail.api.v1.QuotaNotice;
-import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.broker.transport.stream.StreamResponse;
 import java.util.function.Supplier;
 
 /** Call whose caller paces itself, and is told for how long. Thread-safe. */

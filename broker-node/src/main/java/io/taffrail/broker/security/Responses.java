@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.connection.CallEnd;
+import io.taffrail.broker.transport.connection.CallEnd;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 import java.util.function.Consumer;

@@ -2,12 +2,12 @@
 package io.taffrail.broker.admin;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.TimedOffset;
@@ -26,7 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /** Leader that has offsets but no log. It can only delete records. */
-final class FakeLeader implements PartitionLeader {
+public final class FakeLeader implements PartitionLeader {
     private final TopicPartition partition;
     private final ClientTraffic traffic = new ClientTraffic();
     private final long highWatermark;
@@ -41,7 +41,7 @@ final class FakeLeader implements PartitionLeader {
      *
      * @param followersHaveIt completes when the followers have deleted the records
      */
-    FakeLeader(
+    public FakeLeader(
             TopicPartition partition,
             long logStart,
             long highWatermark,
@@ -53,7 +53,7 @@ final class FakeLeader implements PartitionLeader {
     }
 
     /** Sets the size of the log, a follower, and the bytes that it lacks. */
-    FakeLeader with(long bytes, LeaderState.Standing follower, long lacking) {
+    public FakeLeader with(long bytes, LeaderState.Standing follower, long lacking) {
         followers = List.of(follower);
         logBytes = bytes;
         lagBytes = lacking;

@@ -3,8 +3,8 @@ package io.taffrail.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.group.GroupRecord;
-import io.taffrail.broker.task.QueueTable;
+import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.queues.decide.QueueTable;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.LogConfig;

@@ -3,10 +3,10 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
-import io.taffrail.broker.group.Hold;
-import io.taffrail.broker.group.PartitionId;
-import io.taffrail.broker.task.FormerQueue;
-import io.taffrail.broker.task.QueueTable;
+import io.taffrail.broker.coordinator.state.Hold;
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.queues.decide.FormerQueue;
+import io.taffrail.broker.queues.decide.QueueTable;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;

@@ -7,7 +7,7 @@ import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
-import io.taffrail.broker.admin.ClusterVerdict;
+import io.taffrail.broker.admin.health.ClusterVerdict;
 import io.taffrail.broker.testing.SampleCluster;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -13,7 +13,7 @@ import io.grpc.health.v1.HealthCheckResponse.ServingStatus;
 import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
-import io.taffrail.broker.peer.NettyChannelFactory;
+import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -3,14 +3,14 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.decide.ReplicaRules;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.SimulatedMachine;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.SimulatedMachine;
 import io.taffrail.broker.testing.HangingFiles;
 import io.taffrail.broker.testing.NoHolds;
 import io.taffrail.broker.testing.TestReplicas;

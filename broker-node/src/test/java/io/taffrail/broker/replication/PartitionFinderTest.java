@@ -4,10 +4,10 @@ package io.taffrail.broker.replication;
 import static java.util.concurrent.CompletableFuture.runAsync;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.broker.testing.FakeClusterView;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;

@@ -4,8 +4,8 @@ package io.taffrail.broker.replication;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.SimulatedMachine;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.SimulatedMachine;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.LogCompactor;

@@ -9,7 +9,7 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaFaults;
-import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.DiskReserve;

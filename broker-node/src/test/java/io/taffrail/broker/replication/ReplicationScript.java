@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
-import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.partition.IsrProposal;
-import io.taffrail.broker.partition.ProposalAnswer;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.IsrProposal;
+import io.taffrail.broker.replication.decide.ProposalAnswer;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogFailure;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.partition.IsrProposal;
-import io.taffrail.broker.partition.ProposalAnswer;
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.IsrProposals;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.IsrProposal;
+import io.taffrail.broker.replication.decide.ProposalAnswer;
+import io.taffrail.broker.replication.decide.ReplicaRules;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.Machine;
-import io.taffrail.broker.storage.Stray;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.Stray;
 import io.taffrail.broker.testing.NoHolds;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;

@@ -3,7 +3,7 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.config.NodeConfig;
+import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.PartitionLog;

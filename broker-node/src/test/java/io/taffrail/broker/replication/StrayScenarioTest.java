@@ -4,8 +4,8 @@ package io.taffrail.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.storage.Stray;
-import io.taffrail.broker.storage.StrayRule;
+import io.taffrail.broker.state.directory.Stray;
+import io.taffrail.broker.state.directory.StrayRule;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaFault;

@@ -3,8 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.SimulatedMachine;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.SimulatedMachine;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.model.Clock;

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.storage.StoredFormat;
+import io.taffrail.broker.state.directory.StoredFormat;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.Checkpoint;

@@ -19,7 +19,7 @@ import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpServer;
-import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.testing.LoopbackHttp;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;

@@ -10,7 +10,7 @@ import io.grpc.ServerCall;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.taffrail.api.transport.TrustedProxies;
-import io.taffrail.broker.connection.ProxiedCalls;
+import io.taffrail.broker.transport.connection.ProxiedCalls;
 import io.taffrail.testsupport.SimulatedClock;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;

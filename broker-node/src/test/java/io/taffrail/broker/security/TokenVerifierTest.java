@@ -22,7 +22,7 @@ import com.nimbusds.jwt.PlainJWT;
 import com.nimbusds.jwt.SignedJWT;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.taffrail.broker.memory.MemoryPlan;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.testing.LoopbackHttp;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;

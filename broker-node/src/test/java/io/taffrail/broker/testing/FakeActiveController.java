@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.ChangeQuorumResponse;
 import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.PlanReassignmentResponse;
-import io.taffrail.broker.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.model.cluster.MetadataChange;
 import java.time.Duration;
 import java.util.List;

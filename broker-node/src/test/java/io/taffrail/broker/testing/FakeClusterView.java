@@ -2,7 +2,7 @@
 package io.taffrail.broker.testing;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;

@@ -2,12 +2,12 @@
 package io.taffrail.broker.testing;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.LeaderShares;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.LogConfig;

@@ -3,7 +3,7 @@ package io.taffrail.broker.testing;
 
 import com.google.common.reflect.Reflection;
 import com.sun.net.httpserver.HttpServer;
-import io.taffrail.broker.http.HttpEndpoints;
+import io.taffrail.broker.transport.http.HttpEndpoints;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

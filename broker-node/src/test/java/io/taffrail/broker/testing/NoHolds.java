@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.hold.Holds;
+import io.taffrail.broker.replication.hold.Holds;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.ReplicaLogs;
 import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.api.FlushObserver;
@@ -10,7 +9,8 @@ import io.taffrail.broker.replication.api.ReplicaBackups;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicaTiers;
-import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.producer.ProducerLimit;

@@ -4,7 +4,7 @@ package io.taffrail.cli.recovery;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.storage.DataDirectory;
+import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.cli.Cli;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.quorum.PeerName;

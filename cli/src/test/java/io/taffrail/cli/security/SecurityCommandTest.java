@@ -4,7 +4,7 @@ package io.taffrail.cli.security;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.transport.TlsIdentity;
-import io.taffrail.broker.config.NodeConfig;
+import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.cli.Cli;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kubernetes.client.openapi.models.V1PodSpec;
 import io.kubernetes.client.openapi.models.V1StatefulSet;
-import io.taffrail.broker.backup.BackupSettings;
-import io.taffrail.broker.config.ConfigException;
+import io.taffrail.broker.backups.take.BackupSettings;
+import io.taffrail.broker.node.config.ConfigException;
 import io.taffrail.tier.store.S3Options;
 import io.taffrail.tier.store.StoreSettings;
 import java.io.IOException;

@@ -6,14 +6,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** First part of a command that runs Java with the options of {@code bin/taffrail}. */
-final class JavaCommand {
+public final class JavaCommand {
     private JavaCommand() {}
 
     /**
      * Returns options for a JVM that ends before a second compiler would save time, after {@code
      * more}.
      */
-    static List<String> shortLived(String... more) {
+    public static List<String> shortLived(String... more) {
         List<String> options = new ArrayList<>(List.of(more));
         options.add("-XX:+UseSerialGC");
         options.add("-XX:TieredStopAtLevel=1");
@@ -42,7 +42,7 @@ final class JavaCommand {
      * Returns a command with the Java and the classes of this process. The caller adds the main
      * class.
      */
-    static List<String> ofTheseClasses(List<String> options) {
+    public static List<String> ofTheseClasses(List<String> options) {
         List<String> command = of(options);
         command.addAll(ClassArchive.classPathOptions());
         return command;

@@ -3,6 +3,7 @@ package io.taffrail.architecture;
 
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
@@ -13,6 +14,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.AccessTarget.MethodCallTarget;
+import com.tngtech.archunit.core.domain.Dependency;
 import com.tngtech.archunit.core.domain.InstanceofCheck;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
@@ -34,6 +36,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -142,9 +145,12 @@ class ArchitectureTest {
 
     @ArchTest
     static final ArchRule THE_SERVER_AND_THE_ADMIN_SERVICE_ARE_INDEPENDENT =
-            slices().matching("io.taffrail.broker.(admin|server)..")
+            slices().matching("io.taffrail.broker.(admin|transport)..")
                     .should()
                     .notDependOnEachOther()
+                    .ignoreDependency(
+                            DescribedPredicate.alwaysTrue(),
+                            resideInAnyPackage(packagesOf(Floor.BASE::equals)))
                     .because("only broker.node decides which services a server has");
 
     @ArchTest
@@ -152,9 +158,10 @@ class ArchitectureTest {
             noClasses()
                     .that()
                     .resideInAnyPackage(
-                            "io.taffrail.broker.fetch..", "io.taffrail.broker.consume..")
+                            "io.taffrail.broker.records.fetch..",
+                            "io.taffrail.broker.groups.consume..")
                     .and()
-                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LocalLog")
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.records.fetch.LocalLog")
                     .should()
                     .dependOnClassesThat()
                     .areAssignableTo(ReadableReplica.class)
@@ -164,9 +171,9 @@ class ArchitectureTest {
     static final ArchRule ONLY_THE_LEADER_REFUSES_THE_POSITION_OF_A_READER =
             noClasses()
                     .that()
-                    .resideInAPackage("io.taffrail.broker.fetch..")
+                    .resideInAPackage("io.taffrail.broker.records.fetch..")
                     .and()
-                    .doNotHaveFullyQualifiedName("io.taffrail.broker.fetch.LocalLog")
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.records.fetch.LocalLog")
                     .should()
                     .accessField(LogError.class, LogError.OFFSET_OUT_OF_RANGE.name())
                     .orShould()
@@ -176,6 +183,31 @@ class ArchitectureTest {
     @ArchTest
     static final ArchRule NO_CYCLES_INSIDE_THE_BROKER =
             slices().matching("io.taffrail.broker.(**)").should().beFreeOfCycles();
+
+    @ArchTest
+    static final ArchRule NO_CYCLES_INSIDE_KAFKAS_PROTOCOL =
+            slices().matching("io.taffrail.kafka.protocol.(*)").should().beFreeOfCycles();
+
+    @ArchTest
+    static void noTwoFilesImportEachOther(JavaClasses classes) {
+        Set<List<String>> imports = new HashSet<>();
+        for (JavaClass type : classes) {
+            for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
+                JavaClass target = dependency.getTargetClass().getBaseComponentType();
+                if (!target.getPackageName().equals(type.getPackageName())) {
+                    imports.add(List.of(fileOf(type), fileOf(target)));
+                }
+            }
+        }
+        assertThat(imports)
+                .isNotEmpty()
+                .filteredOn(pair -> imports.contains(pair.reversed()))
+                .isEmpty();
+    }
+
+    private static String fileOf(JavaClass type) {
+        return type.getName().replaceFirst("\\$.*", "");
+    }
 
     @ArchTest
     static final ArchRule EVERY_PACKAGE_OF_THE_BROKER_IS_ON_A_FLOOR =
@@ -398,7 +430,7 @@ class ArchitectureTest {
             noClasses()
                     .that()
                     .resideOutsideOfPackages(
-                            "io.taffrail.kafka.protocol", "io.taffrail.gateway") // of tests
+                            "io.taffrail.kafka.protocol..", "io.taffrail.gateway") // of tests
                     .should()
                     .dependOnClassesThat()
                     .resideInAPackage("org.apache.kafka..")
@@ -442,10 +474,9 @@ class ArchitectureTest {
                     .resideInAnyPackage(
                             "io.taffrail.model..",
                             "io.taffrail.controller.decide..",
-                            "io.taffrail.controller.placement..",
-                            "io.taffrail.broker.group..",
-                            "io.taffrail.broker.task..",
-                            "io.taffrail.broker.partition..")
+                            "io.taffrail.controller.placement..")
+                    .or()
+                    .resideInAnyPackage(packagesOf(Floor.PURE::equals))
                     .and()
                     .areNotAssignableTo(Clock.class)
                     .and()

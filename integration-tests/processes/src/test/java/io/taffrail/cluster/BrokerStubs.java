@@ -11,32 +11,32 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Generated stubs for each broker of a cluster, for clients that know only one broker. */
-final class BrokerStubs implements AutoCloseable {
+public final class BrokerStubs implements AutoCloseable {
     private static final long DEADLINE_SECONDS = 60;
 
     private final ClusterProcesses cluster;
     private final Map<Integer, ManagedChannel> channels = new HashMap<>();
 
-    BrokerStubs(ClusterProcesses cluster) {
+    public BrokerStubs(ClusterProcesses cluster) {
         this.cluster = cluster;
     }
 
-    LogServiceGrpc.LogServiceBlockingStub log(int broker) {
+    public LogServiceGrpc.LogServiceBlockingStub log(int broker) {
         return LogServiceGrpc.newBlockingStub(channel(broker))
                 .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
-    AdminServiceGrpc.AdminServiceBlockingStub admin(int broker) {
+    public AdminServiceGrpc.AdminServiceBlockingStub admin(int broker) {
         return AdminServiceGrpc.newBlockingStub(channel(broker))
                 .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
-    GroupServiceGrpc.GroupServiceBlockingStub groups(int broker) {
+    public GroupServiceGrpc.GroupServiceBlockingStub groups(int broker) {
         return GroupServiceGrpc.newBlockingStub(channel(broker))
                 .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
-    ManagedChannel channel(int broker) {
+    public ManagedChannel channel(int broker) {
         return channels.computeIfAbsent(
                 broker,
                 id -> {

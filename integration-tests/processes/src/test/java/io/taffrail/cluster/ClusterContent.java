@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
  *     compacted one
  * @param offsets committed offsets by group and partition
  */
-record ClusterContent(Map<String, Set<String>> records, Map<String, Long> offsets) {
-    static ClusterContent of(TaffrailClient client, Set<String> compacted) throws Exception {
+public record ClusterContent(Map<String, Set<String>> records, Map<String, Long> offsets) {
+    public static ClusterContent of(TaffrailClient client, Set<String> compacted) throws Exception {
         Admin admin = client.admin();
         Map<String, Set<String>> records = new TreeMap<>();
         for (TopicSummary topic : admin.listTopics().join()) {

@@ -14,7 +14,7 @@ import java.util.Set;
  * differ from 0 for a moment. It may do so only by postings whose other half then comes from the
  * same transaction. For one thread.
  */
-final class Ledger {
+public final class Ledger {
     private final Set<String> postings = new HashSet<>();
     private final Map<Integer, Half> waiting = new HashMap<>(); // by transfer
     private final BitSet complete = new BitSet();
@@ -27,7 +27,7 @@ final class Ledger {
      *
      * @param transaction name of the worker's attempt that wrote it
      */
-    void add(String posting, String transaction) {
+    public void add(String posting, String transaction) {
         String[] fields = posting.split(" ", -1);
         int transfer = Integer.parseInt(fields[0]);
         Half half = new Half(Long.parseLong(fields[2]), transaction);
@@ -49,12 +49,12 @@ final class Ledger {
     }
 
     /** Returns whether the first {@code count} transfers have both their postings. */
-    boolean hasAll(int count) {
+    public boolean hasAll(int count) {
         return complete.nextClearBit(0) >= count;
     }
 
     /** Checks that it has exactly the postings of the first {@code count} transfers. */
-    void requireExactly(int count) {
+    public void requireExactly(int count) {
         assertThat(hasAll(count)).as("all transfers are posted").isTrue();
         assertThat(postings).hasSize(2 * count);
         assertThat(sum).isZero();

@@ -12,14 +12,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Search for errors in the logs of nodes. Clients retry, so a bug may show nowhere else. */
-final class LoggedErrors {
+public final class LoggedErrors {
     /** Leaves out Ratis, which logs an error for each request that it gets while it stops. */
     private static final Pattern ERROR = Pattern.compile("(?m)^(\\S+) ERROR i\\.t\\..*");
 
     private LoggedErrors() {}
 
     /** Returns the errors of all nodes in a cluster's folder, also of their earlier processes. */
-    static List<String> since(Instant start, Path folder) throws IOException {
+    public static List<String> since(Instant start, Path folder) throws IOException {
         List<String> errors = new ArrayList<>();
         for (Path log : logs(folder)) {
             Matcher error = ERROR.matcher(Files.readString(log));

@@ -35,11 +35,11 @@ import java.util.stream.Stream;
  * Workers that move money in transactions, while they and the brokers are killed and paused. For
  * one thread.
  */
-final class MoneyTransfers implements AutoCloseable {
+public final class MoneyTransfers implements AutoCloseable {
     private static final int WORKERS = 2;
     private static final Duration POLL = Duration.ofMillis(50);
 
-    enum Harm {
+    public enum Harm {
         KILL_WORKER,
         KILL_COORDINATOR,
         KILL_LEADER,
@@ -58,7 +58,7 @@ final class MoneyTransfers implements AutoCloseable {
     private int endedPartitions;
     private Consumer reader;
 
-    MoneyTransfers(ClusterProcesses cluster, TaffrailClient client, Path folder) {
+    public MoneyTransfers(ClusterProcesses cluster, TaffrailClient client, Path folder) {
         this.cluster = cluster;
         this.client = client;
         this.folder = folder;
@@ -105,7 +105,7 @@ final class MoneyTransfers implements AutoCloseable {
     }
 
     /** Inflicts one harm after the other, and checks that every transfer is posted once. */
-    void run(List<Harm> harms) throws Exception {
+    public void run(List<Harm> harms) throws Exception {
         start();
         Producer producer = client.newProducer();
         var _ =

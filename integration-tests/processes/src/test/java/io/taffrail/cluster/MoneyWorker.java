@@ -15,9 +15,9 @@ import java.util.UUID;
 
 /** Process that turns each transfer into a debit and a credit, until it is killed. */
 public final class MoneyWorker {
-    static final String GROUP = "bank";
-    static final String TRANSFERS = "transfers";
-    static final String POSTINGS = "postings";
+    public static final String GROUP = "bank";
+    public static final String TRANSFERS = "transfers";
+    public static final String POSTINGS = "postings";
 
     /** Every so many transfers are padded, so that their transactions use the streams. */
     private static final int LARGE = 50;
@@ -51,7 +51,8 @@ public final class MoneyWorker {
         }
     }
 
-    static void post(ConsumerRecord transfer, byte[] transaction, TransactionalProducer producer) {
+    public static void post(
+            ConsumerRecord transfer, byte[] transaction, TransactionalProducer producer) {
         int id = Integer.parseInt(new String(transfer.value(), StandardCharsets.UTF_8));
         byte[] padding = new byte[id % LARGE == 0 ? 40_000 : 0];
         for (String posting : postingsOf(id)) {

@@ -24,22 +24,22 @@ import java.util.function.Predicate;
  * Reads the state of a cluster through a broker that the test chooses, because a broker that is
  * paused or cut off has old metadata.
  */
-final class Observer implements AutoCloseable {
+public final class Observer implements AutoCloseable {
     private final ClusterProcesses cluster;
     private final Credentials credentials;
     private final Map<Integer, TaffrailClient> clients = new HashMap<>();
 
-    Observer(ClusterProcesses cluster) {
+    public Observer(ClusterProcesses cluster) {
         this(cluster, Credentials.NONE);
     }
 
-    Observer(ClusterProcesses cluster, Credentials credentials) {
+    public Observer(ClusterProcesses cluster, Credentials credentials) {
         this.cluster = cluster;
         this.credentials = credentials;
     }
 
     /** Returns a client that connects through this broker. */
-    TaffrailClient through(int broker) {
+    public TaffrailClient through(int broker) {
         return clients.computeIfAbsent(
                 broker,
                 id ->
@@ -49,7 +49,7 @@ final class Observer implements AutoCloseable {
     }
 
     /** Returns the topic's description from this broker. */
-    TopicDescription topic(int broker, String topic) {
+    public TopicDescription topic(int broker, String topic) {
         return TaffrailClient.await(through(broker).admin().describeTopic(topic));
     }
 
@@ -62,7 +62,7 @@ final class Observer implements AutoCloseable {
     }
 
     /** Waits until this broker knows an active controller, and returns its id. */
-    int activeController(int broker) throws Exception {
+    public int activeController(int broker) throws Exception {
         AtomicReference<OptionalInt> known = new AtomicReference<>();
         awaitCluster(
                 broker,
@@ -74,14 +74,14 @@ final class Observer implements AutoCloseable {
         return known.get().getAsInt();
     }
 
-    Optional<BrokerSummary> broker(int through, int id) {
+    public Optional<BrokerSummary> broker(int through, int id) {
         return cluster(through).brokers().stream()
                 .filter(broker -> broker.brokerId() == id)
                 .findFirst();
     }
 
     /** Waits until this broker's metadata of a partition meets the condition. */
-    void awaitPartition(
+    public void awaitPartition(
             int broker,
             String topic,
             int partition,
@@ -102,7 +102,7 @@ final class Observer implements AutoCloseable {
     }
 
     /** Waits until every replica of a topic is in sync. */
-    void awaitInSync(int broker, String topic) throws Exception {
+    public void awaitInSync(int broker, String topic) throws Exception {
         AtomicReference<List<PartitionDescription>> last = new AtomicReference<>();
         boolean met =
                 Deadline.isMet(() ->
@@ -122,14 +122,14 @@ final class Observer implements AutoCloseable {
     }
 
     /** Waits until this broker's description of the cluster meets the condition. */
-    void awaitCluster(int broker, String what, Predicate<ClusterDescription> condition)
+    public void awaitCluster(int broker, String what, Predicate<ClusterDescription> condition)
             throws Exception {
         Deadline.await(
                 "the cluster " + what, () -> unlessItPasses(() -> condition.test(cluster(broker))));
     }
 
     /** Waits until broker {@code id} is fenced. */
-    void awaitFenced(int through, int id) throws Exception {
+    public void awaitFenced(int through, int id) throws Exception {
         Deadline.await(
                 "broker " + id + " is fenced",
                 () ->
@@ -139,7 +139,7 @@ final class Observer implements AutoCloseable {
     }
 
     /** Returns a running node that is not one of {@code ids}. */
-    int otherThan(Integer... ids) {
+    public int otherThan(Integer... ids) {
         return cluster.nodes().stream()
                 .filter(ClusterNode::isAlive)
                 .map(ClusterNode::id)

@@ -18,19 +18,19 @@ import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 
 /** Runs {@code taffrail} commands inside this process, which saves starting a JVM for each. */
-final class Operator {
+public final class Operator {
     private final String bootstrap;
 
-    Operator(ClusterProcesses cluster) {
+    public Operator(ClusterProcesses cluster) {
         this(cluster.bootstrap());
     }
 
-    Operator(String bootstrap) {
+    public Operator(String bootstrap) {
         this.bootstrap = bootstrap;
     }
 
     /** Command that is running or has ended. */
-    static final class Command {
+    public static final class Command {
         private final ByteArrayOutputStream out = new ByteArrayOutputStream();
         private final ByteArrayOutputStream err = new ByteArrayOutputStream();
         private final CompletableFuture<Integer> exitCode = new CompletableFuture<>();
@@ -47,28 +47,28 @@ final class Operator {
         }
 
         /** Returns the content of stdout so far. */
-        String out() {
+        public String out() {
             return out.toString(UTF_8);
         }
 
         /** Returns the content of stdout so far, which may be other than text. */
-        byte[] bytes() {
+        public byte[] bytes() {
             return out.toByteArray();
         }
 
         /** Returns the content of stderr so far. */
-        String err() {
+        public String err() {
             return err.toString(UTF_8);
         }
 
-        boolean isDone() {
+        public boolean isDone() {
             return exitCode.isDone();
         }
 
         /**
          * Waits until the command ends, and returns its exit code. A test's timeout ends the wait.
          */
-        int exitCode() {
+        public int exitCode() {
             try {
                 return exitCode.get();
             } catch (InterruptedException | ExecutionException e) {
@@ -77,7 +77,7 @@ final class Operator {
         }
 
         /** Waits until the command ends. Fails with its output if the exit code is not 0. */
-        Command requireDone() {
+        public Command requireDone() {
             if (exitCode() != 0) {
                 throw EnvironmentFailure.ofFailedProgram("exit code " + exitCode(), out() + err());
             }
@@ -86,14 +86,14 @@ final class Operator {
     }
 
     /** Runs a command and waits until it ends. */
-    Command run(Object... arguments) {
+    public Command run(Object... arguments) {
         Command command = new Command();
         command.run(withBootstrap(arguments));
         return command;
     }
 
     /** Runs a command that must succeed. */
-    Command done(Object... arguments) {
+    public Command done(Object... arguments) {
         return run(arguments).requireDone();
     }
 
@@ -101,12 +101,12 @@ final class Operator {
      * Waits until {@code cluster health} finds nothing. Other topics than the test's own may still
      * be recovering.
      */
-    void awaitHealthy() throws Exception {
+    public void awaitHealthy() throws Exception {
         Deadline.await("the cluster is healthy", () -> run("cluster", "health").exitCode() == 0);
     }
 
     /** Reduces the replicas of consumer groups, if there are any, before a broker is removed. */
-    void shrinkGroupsTopic(int leavingBroker, int replicas) {
+    public void shrinkGroupsTopic(int leavingBroker, int replicas) {
         if (run("topic", "describe", TopicEntry.GROUPS).exitCode() == 0) {
             run("broker", "decommission", leavingBroker, "--no-wait");
             done("topic", "alter", TopicEntry.GROUPS, "--replication-factor", replicas, "--watch");
@@ -114,7 +114,7 @@ final class Operator {
     }
 
     /** Starts a command without waiting for its end. */
-    Command start(Object... arguments) {
+    public Command start(Object... arguments) {
         Command command = new Command();
         Thread thread = new Thread(() -> command.run(withBootstrap(arguments)), "operator");
         thread.setDaemon(true);
@@ -123,7 +123,7 @@ final class Operator {
     }
 
     /** Returns both lists as one. */
-    static Object[] arguments(List<?> first, Object... more) {
+    public static Object[] arguments(List<?> first, Object... more) {
         return Stream.concat(first.stream(), Stream.of(more)).toArray();
     }
 

@@ -22,14 +22,15 @@ import java.util.zip.CRC32C;
  * @param entries valid entries, in the log's order
  * @param damage descriptions of everything else in the files
  */
-record ReplicaLog(int node, List<StoredEntry> entries, List<String> damage) {
-    ReplicaLog {
+public record ReplicaLog(int node, List<StoredEntry> entries, List<String> damage) {
+    public ReplicaLog {
         entries = List.copyOf(entries);
         damage = List.copyOf(damage);
     }
 
     /** Reads the log of {@code partition} from the data directory of a node. */
-    static ReplicaLog read(int node, Path data, TopicPartition partition) throws IOException {
+    public static ReplicaLog read(int node, Path data, TopicPartition partition)
+            throws IOException {
         Path directory = data.resolve("logs").resolve(partition.directoryName());
         List<StoredEntry> entries = new ArrayList<>();
         List<String> damage = new ArrayList<>();

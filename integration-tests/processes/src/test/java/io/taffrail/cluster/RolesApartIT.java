@@ -3,7 +3,9 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.cluster.Fault.Stage;
+import io.taffrail.cluster.faults.Fault.Stage;
+import io.taffrail.cluster.faults.FaultyCluster;
+import io.taffrail.cluster.faults.NodeFaults;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

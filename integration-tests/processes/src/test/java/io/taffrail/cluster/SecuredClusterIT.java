@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Forms a new cluster whose nodes enforce TLS. {@link SecurityGuideIT} secures a running one. */
+/** Forms a new cluster whose nodes enforce TLS. {@code SecurityGuideIT} secures a running one. */
 @Timeout(300)
 @Tag("processes")
 class SecuredClusterIT {

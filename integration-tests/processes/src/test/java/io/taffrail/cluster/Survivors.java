@@ -19,26 +19,26 @@ import org.apache.kafka.common.serialization.StringSerializer;
  * Kafka's producers that nobody stops for a restore, so that their sequences are ahead of the log.
  * Taffrail's own clients refuse a cluster with another id.
  */
-final class Survivors implements AutoCloseable {
-    static final String TOPIC = "survivors";
+public final class Survivors implements AutoCloseable {
+    public static final String TOPIC = "survivors";
 
     private final KafkaProducer<String, String> idempotent;
     private final KafkaProducer<String, String> transactional;
 
-    Survivors(Map<String, Object> settings) {
+    public Survivors(Map<String, Object> settings) {
         Map<String, Object> config = new HashMap<>(settings);
         idempotent = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         config.put("transactional.id", TOPIC);
         transactional = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
     }
 
-    void writeBeforeThePoint() throws Exception {
+    public void writeBeforeThePoint() throws Exception {
         transactional.initTransactions();
         idempotent.send(record(1)).get();
         commit(2);
     }
 
-    void writeAfterThePoint() throws Exception {
+    public void writeAfterThePoint() throws Exception {
         idempotent.send(record(3)).get();
         commit(4);
     }
@@ -57,7 +57,7 @@ final class Survivors implements AutoCloseable {
      * Waits until both have tried each node of the empty cluster, whose answer they must not take
      * for final.
      */
-    void awaitAttempts() throws Exception {
+    public void awaitAttempts() throws Exception {
         for (KafkaProducer<String, String> producer : List.of(idempotent, transactional)) {
             double before = total(producer, "connection-close-total");
             Deadline.await(
@@ -74,7 +74,7 @@ final class Survivors implements AutoCloseable {
     }
 
     /** Checks that both go on after the restore, and that what is acknowledged then is stored. */
-    void requireBothGoOn(Supplier<List<Integer>> stored) throws Exception {
+    public void requireBothGoOn(Supplier<List<Integer>> stored) throws Exception {
         idempotent.send(record(5)).get();
         assertThatThrownBy(() -> commit(6)).hasCauseInstanceOf(UnknownProducerIdException.class);
         transactional.abortTransaction();

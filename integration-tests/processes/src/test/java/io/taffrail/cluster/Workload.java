@@ -32,9 +32,9 @@ import java.util.function.Supplier;
  * Idempotent producers and readers of one topic, with a history of what they sent and read. It
  * starts before a fault, continues during it, and is checked at the end.
  */
-final class Workload implements AutoCloseable {
+public final class Workload implements AutoCloseable {
     /** Setting of nodes that {@link #withReaderInRack} needs. */
-    static final String RACKS = "rack=zone-{id}";
+    public static final String RACKS = "rack=zone-{id}";
 
     private static final int PRODUCERS = 3;
     private static final Duration MANY = Duration.ofMillis(4);
@@ -74,7 +74,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Creates the topic and starts all clients, which send many records. */
-    static Workload begin(ClusterProcesses cluster, NewTopic topic) {
+    public static Workload begin(ClusterProcesses cluster, NewTopic topic) {
         return begin(cluster, topic, MANY);
     }
 
@@ -83,7 +83,7 @@ final class Workload implements AutoCloseable {
      *
      * @param interval time between two records of a producer
      */
-    static Workload begin(ClusterProcesses cluster, NewTopic topic, Duration interval) {
+    public static Workload begin(ClusterProcesses cluster, NewTopic topic, Duration interval) {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
@@ -93,7 +93,8 @@ final class Workload implements AutoCloseable {
     }
 
     /** Creates the topic and starts all clients with credentials. They send many records. */
-    static Workload begin(ClusterProcesses cluster, NewTopic topic, Credentials credentials) {
+    public static Workload begin(
+            ClusterProcesses cluster, NewTopic topic, Credentials credentials) {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
@@ -103,7 +104,8 @@ final class Workload implements AutoCloseable {
     }
 
     /** Creates the topic and starts all clients, which fail if a retry takes longer than a time. */
-    static Workload beginWithTimeouts(ClusterProcesses cluster, NewTopic topic, Duration patience) {
+    public static Workload beginWithTimeouts(
+            ClusterProcesses cluster, NewTopic topic, Duration patience) {
         return new Workload(
                 id -> cluster.node(id).data(),
                 topic,
@@ -123,7 +125,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Starts a consumer group, in which one member stays and one leaves and joins often. */
-    Workload withGroup() {
+    public Workload withGroup() {
         members.add(new GroupReader(client, name(), "staying", history, Long.MAX_VALUE));
         members.add(new GroupReader(client, name(), "returning", history, 100));
         members.forEach(GroupReader::start);
@@ -131,7 +133,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Starts a reader that reads the followers on a node. All others read at the leaders. */
-    Workload withReaderInRack(int node) {
+    public Workload withReaderInRack(int node) {
         String rack = "zone-" + node;
         TaffrailClient near = TaffrailClient.connect(settings.withRack(rack));
         clientsInRacks.add(near);
@@ -140,7 +142,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Creates another topic, and starts a writer that commits and aborts transactions in it. */
-    Workload withTransactions(NewTopic other) {
+    public Workload withTransactions(NewTopic other) {
         TransactionLoad writer =
                 new TransactionLoad(
                         client, TaffrailClient.await(client.admin().createTopic(other)));
@@ -153,7 +155,7 @@ final class Workload implements AutoCloseable {
         return new SteadyReader(client, name(), partitions(), name, history, lifeRecords, Set.of());
     }
 
-    String name() {
+    public String name() {
         return topic.topic();
     }
 
@@ -165,7 +167,7 @@ final class Workload implements AutoCloseable {
      * Waits until each producer has new acknowledgements in each partition. Fails if that takes too
      * long.
      */
-    void awaitProgress() throws Exception {
+    public void awaitProgress() throws Exception {
         if (!goesOn()) {
             throw new AssertionError(
                     "a producer got no new answers within "
@@ -179,7 +181,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Returns the errors of all records that producers failed to send. */
-    List<Throwable> failures() {
+    public List<Throwable> failures() {
         return loads.stream().flatMap(load -> load.failures().stream()).toList();
     }
 
@@ -189,7 +191,7 @@ final class Workload implements AutoCloseable {
      *
      * @return everything that is wrong, or an empty list
      */
-    List<Anomaly> judge() throws Exception {
+    public List<Anomaly> judge() throws Exception {
         history.healed();
         boolean stuck = !goesOn();
         loads.forEach(NumberedLoad::close);
@@ -264,7 +266,7 @@ final class Workload implements AutoCloseable {
     }
 
     /** Starts a light load with the given credentials. */
-    static Workload begin(ClientSettings settings, IntFunction<Path> data, NewTopic topic) {
+    public static Workload begin(ClientSettings settings, IntFunction<Path> data, NewTopic topic) {
         return new Workload(data, topic, () -> FEW, settings, ProducerSettings.defaults());
     }
 }

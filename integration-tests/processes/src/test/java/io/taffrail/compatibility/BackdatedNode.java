@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.compatibility;
 
-import io.taffrail.broker.config.NodeConfig;
 import io.taffrail.broker.node.Node;
 import io.taffrail.broker.node.NodeEnvironment;
+import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.model.Clock;
 import io.taffrail.node.NodeProcess;
 import java.time.Instant;

@@ -40,7 +40,7 @@ class LinksTest {
         assertThat(files)
                 .contains(
                         "bin/taffrail",
-                        "broker-node/src/main/java/io/taffrail/broker/config/ConfigTable.java",
+                        "broker-node/src/main/java/io/taffrail/broker/node/config/ConfigTable.java",
                         "clients/node/src/index.ts",
                         "console/src/main/jte/queues.jte",
                         "deploy/helm/taffrail/files/alerts.yml",

@@ -13,7 +13,7 @@ import java.time.Duration;
  * Empties, stops and unregisters one broker at a time, and then starts it again as a new one.
  * Cancels the decommissioning if it takes too long.
  */
-final class BrokerFarewell {
+public final class BrokerFarewell {
     private static final Duration PATIENCE = Duration.ofSeconds(8);
     private static final Duration AGAIN = Duration.ofMillis(200);
 
@@ -33,7 +33,7 @@ final class BrokerFarewell {
         return !busy;
     }
 
-    void begin(SimBroker leaving, Runnable told) {
+    public void begin(SimBroker leaving, Runnable told) {
         if (busy) {
             return;
         }

@@ -4,6 +4,9 @@ package io.taffrail.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.PartitionLog;
+import io.taffrail.simulation.faults.Disturbance;
+import io.taffrail.simulation.faults.SimFault;
+import io.taffrail.simulation.planted.PlantedBug;
 import io.taffrail.testseed.BuildSlice;
 import java.time.Duration;
 import java.util.ArrayList;

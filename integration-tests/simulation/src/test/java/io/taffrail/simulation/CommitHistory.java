@@ -18,26 +18,26 @@ import java.util.TreeMap;
 /**
  * Entries that the clients of a cluster could see, and when. It looks at the logs after each step.
  */
-final class CommitHistory {
+public final class CommitHistory {
     /** Partition by its names, which a restore keeps. */
-    record Name(String topic, int partition) {}
+    public record Name(String topic, int partition) {}
 
     /** What one partition has committed. */
-    static final class Log {
+    public static final class Log {
         /** Time of the step in which each high watermark was first seen. */
         private final NavigableMap<Long, Long> timesMs = new TreeMap<>(Map.of(0L, 0L));
 
         private final NavigableMap<Long, ByteBuffer> entries = new TreeMap<>();
 
         /** Returns the time at which the high watermark reached an offset, or the end of time. */
-        long reachedMs(long offset) {
+        public long reachedMs(long offset) {
             return Optional.ofNullable(timesMs.ceilingEntry(offset))
                     .map(Map.Entry::getValue)
                     .orElse(Long.MAX_VALUE);
         }
 
         /** Returns the entries that end in a range. */
-        List<ByteBuffer> between(long fromOffset, long endOffset) {
+        public List<ByteBuffer> between(long fromOffset, long endOffset) {
             return List.copyOf(entries.subMap(fromOffset, false, endOffset, true).values());
         }
     }
@@ -45,15 +45,15 @@ final class CommitHistory {
     private final SimCluster cluster;
     private final Map<Name, Log> logs = new HashMap<>();
 
-    CommitHistory(SimCluster cluster) {
+    public CommitHistory(SimCluster cluster) {
         this.cluster = cluster;
     }
 
-    Log of(Name name) {
+    public Log of(Name name) {
         return logs.computeIfAbsent(name, any -> new Log());
     }
 
-    void look() {
+    public void look() {
         long nowMs = cluster.brokers().get(0).clock().wallMs();
         for (SimBroker broker : cluster.brokers()) {
             if (broker.isUp()) {
@@ -79,7 +79,7 @@ final class CommitHistory {
     }
 
     /** Returns the entries of a log, as far as it has them. */
-    static List<ByteBuffer> read(PartitionLog log, long fromOffset, long endOffset) {
+    public static List<ByteBuffer> read(PartitionLog log, long fromOffset, long endOffset) {
         List<ByteBuffer> entries = new ArrayList<>();
         try {
             long next = Math.max(fromOffset, log.logStartOffset());
@@ -97,7 +97,7 @@ final class CommitHistory {
         return entries;
     }
 
-    static List<ByteBuffer> split(ByteBuffer run) {
+    public static List<ByteBuffer> split(ByteBuffer run) {
         List<ByteBuffer> entries = new ArrayList<>();
         for (int at = 0; at < run.limit(); at += RecordBatchLayout.entryBytes(run, at)) {
             entries.add(run.slice(at, RecordBatchLayout.entryBytes(run, at)));
@@ -109,7 +109,7 @@ final class CommitHistory {
      * Returns the offset of each key's value in the entries of {@link SimTable}, without deleted
      * keys.
      */
-    static Map<String, Long> tableOf(List<ByteBuffer> entries) {
+    public static Map<String, Long> tableOf(List<ByteBuffer> entries) {
         Map<String, Long> table = new TreeMap<>();
         entries.forEach(entry ->
                 StoredRecords.forEach(

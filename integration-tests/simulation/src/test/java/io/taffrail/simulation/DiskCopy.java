@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 
 /** Snapshot of all files below a directory, as a storage system takes it while processes run. */
-record DiskCopy(List<Path> directories, Map<Path, byte[]> files) {
+public record DiskCopy(List<Path> directories, Map<Path, byte[]> files) {
     static DiskCopy of(SimulatedDisk disk, Path directory) throws IOException {
         DiskCopy copy = new DiskCopy(new ArrayList<>(), new LinkedHashMap<>());
         copy.add(disk, directory);

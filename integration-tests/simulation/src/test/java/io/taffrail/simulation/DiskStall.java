@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
  * Stalls of one broker's disk. The only thread of a simulation cannot hang in an fsync. So rounds
  * of fsync are held back, and this class reports the delay as the logs would.
  */
-final class DiskStall {
+public final class DiskStall {
     private static final Duration LOOK = Duration.ofSeconds(1);
     private static final Duration SLOW = Duration.ofSeconds(5);
 
@@ -39,7 +39,7 @@ final class DiskStall {
      *
      * @param headStart added to the reported delay, so that short runs reach the long timeouts
      */
-    void begin(Duration length, Duration headStart) {
+    public void begin(Duration length, Duration headStart) {
         SimWorld world = broker.world();
         world.note("the disk of " + broker + " stalls for " + length);
         stalls++;

@@ -6,11 +6,11 @@ import io.taffrail.api.v1.Header;
 import io.taffrail.api.v1.NewRecord;
 
 /** Way in which a producer turns the name of a record, such as {@code p0-17}, into a record. */
-enum RecordForm {
+public enum RecordForm {
     /** Record whose value is the name. */
     PLAIN {
         @Override
-        NewRecord of(String name) {
+        public NewRecord of(String name) {
             return NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(name)).build();
         }
     },
@@ -18,7 +18,7 @@ enum RecordForm {
     /** The same with a key. Records whose numbers are {@link #KEYS} apart have the same one. */
     KEYED {
         @Override
-        NewRecord of(String name) {
+        public NewRecord of(String name) {
             return PLAIN.of(name).toBuilder()
                     .setKey(ByteString.copyFromUtf8("key-" + number(name) % KEYS))
                     .build();
@@ -31,7 +31,7 @@ enum RecordForm {
      */
     TABLE {
         @Override
-        NewRecord of(String name) {
+        public NewRecord of(String name) {
             NewRecord.Builder record =
                     NewRecord.newBuilder()
                             .setKey(ByteString.copyFromUtf8(key(name)))
@@ -46,7 +46,7 @@ enum RecordForm {
         }
     };
 
-    static final int KEYS = 16;
+    public static final int KEYS = 16;
 
     /** Header with the name of the record, because tombstones have no value. */
     static final String NAME = "name";
@@ -56,7 +56,7 @@ enum RecordForm {
 
     private static final int ONE_OF = 3;
 
-    abstract NewRecord of(String name);
+    public abstract NewRecord of(String name);
 
     static boolean isDeletion(String name) {
         int number = number(name);

@@ -22,7 +22,7 @@ public final class SeedSearch {
     /**
      * Limit for whole clusters in the soak, whose random faults find some bugs once in 200 runs.
      */
-    static final int SOAK_CLUSTER_SEEDS = 1_500;
+    public static final int SOAK_CLUSTER_SEEDS = 1_500;
 
     private SeedSearch() {}
 

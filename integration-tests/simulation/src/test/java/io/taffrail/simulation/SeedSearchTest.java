@@ -4,6 +4,7 @@ package io.taffrail.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.simulation.planted.PlantedBug;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -13,7 +13,7 @@ import java.util.function.Function;
  * Sends administrative requests as operators do, through any broker. That broker may be down or cut
  * off.
  */
-final class SimAdmin {
+public final class SimAdmin {
 
     private final SimWorld world;
     private final SimDoor door;
@@ -24,7 +24,7 @@ final class SimAdmin {
     }
 
     /** Sends a request once. A request that failed may have been carried out all the same. */
-    <R> void ask(
+    public <R> void ask(
             String what,
             Function<AdminServiceFutureStub, ListenableFuture<R>> call,
             Consumer<R> answered,
@@ -43,7 +43,7 @@ final class SimAdmin {
     }
 
     /** Sends a request once and ignores failures. */
-    <R> void ask(
+    public <R> void ask(
             String what,
             Function<AdminServiceFutureStub, ListenableFuture<R>> call,
             Consumer<R> answered) {

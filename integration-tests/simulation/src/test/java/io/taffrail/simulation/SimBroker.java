@@ -2,26 +2,30 @@
 package io.taffrail.simulation;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
-import io.taffrail.broker.backup.BackupPlan;
-import io.taffrail.broker.config.ConfigException;
-import io.taffrail.broker.config.NodeConfig;
-import io.taffrail.broker.group.CoordinatorRules;
+import io.taffrail.broker.backups.take.BackupPlan;
+import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.node.Broker;
 import io.taffrail.broker.node.NodeEnvironment;
 import io.taffrail.broker.node.NodeExecutors;
 import io.taffrail.broker.node.NodeMetrics;
-import io.taffrail.broker.partition.LeaderState;
-import io.taffrail.broker.partition.LeadershipStart;
-import io.taffrail.broker.partition.ReplicaRules;
-import io.taffrail.broker.storage.DataDirectory;
-import io.taffrail.broker.storage.DataDirectoryException;
-import io.taffrail.broker.storage.StoppedDirectory;
-import io.taffrail.broker.stream.ServingPath;
-import io.taffrail.broker.tier.TierPlan;
+import io.taffrail.broker.node.config.ConfigException;
+import io.taffrail.broker.node.config.NodeConfig;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.replication.decide.LeadershipStart;
+import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.tier.TierPlan;
+import io.taffrail.broker.state.directory.DataDirectory;
+import io.taffrail.broker.state.directory.DataDirectoryException;
+import io.taffrail.broker.state.directory.StoppedDirectory;
+import io.taffrail.broker.transport.stream.ServingPath;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.Futures;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.simulation.groups.SimGroup;
+import io.taffrail.simulation.planted.PlantedBug;
+import io.taffrail.simulation.planted.WrongRules;
+import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.SimulatedExecutor;
@@ -153,7 +157,7 @@ public final class SimBroker extends SimNode {
         backupPlan = plan;
     }
 
-    void coordinateWith(CoordinatorRules other) {
+    public void coordinateWith(CoordinatorRules other) {
         coordinatorRules = other;
     }
 
@@ -182,7 +186,7 @@ public final class SimBroker extends SimNode {
     }
 
     /** Returns the files that hold the entries of a log. */
-    List<Path> segments(PartitionLog log) {
+    public List<Path> segments(PartitionLog log) {
         try {
             return disk.list(log.directory()).stream().filter(SimBroker::isOfLog).toList();
         } catch (IOException e) {
@@ -271,7 +275,7 @@ public final class SimBroker extends SimNode {
     }
 
     /** Lets no upload or sweep begin for a while. */
-    void hangUploads(Duration time) {
+    public void hangUploads(Duration time) {
         world().note("the uploads of " + this + " hang");
         uploadsHangUntilNanos = world().scheduler().nanoTime() + time.toNanos();
     }
@@ -351,7 +355,7 @@ public final class SimBroker extends SimNode {
     }
 
     /** Fills the disk until only so many bytes are free above the broker's reserve. */
-    void leaveRoom(long bytes) {
+    public void leaveRoom(long bytes) {
         try {
             long taken = disk.totalBytes(DATA) - disk.usableBytes(DATA);
             disk.setCapacityBytes(taken + RESERVE_BYTES + bytes);
@@ -365,7 +369,7 @@ public final class SimBroker extends SimNode {
         return meters.get(metric).meter().measure().iterator().next().getValue();
     }
 
-    DiskStall stall() {
+    public DiskStall stall() {
         return stall;
     }
 
@@ -381,17 +385,17 @@ public final class SimBroker extends SimNode {
     }
 
     /** Opens its data directory for a recovery, while the process is down. */
-    StoppedDirectory stoppedDirectory() throws IOException {
+    public StoppedDirectory stoppedDirectory() throws IOException {
         return StoppedDirectory.open(disk, DATA, machine);
     }
 
     /** Returns a copy of the disk's present content. */
-    DiskCopy copyDisk() throws IOException {
+    public DiskCopy copyDisk() throws IOException {
         return DiskCopy.of(disk, DATA);
     }
 
     /** Sets the disk back to an earlier state while the process is down. */
-    void setDiskBack(DiskCopy copy) throws IOException {
+    public void setDiskBack(DiskCopy copy) throws IOException {
         world().note(this + " gets back the disk of a moment ago");
         disk = newDisk();
         copy.writeTo(disk);

@@ -40,21 +40,21 @@ public final class SimClients {
         return history;
     }
 
-    ManagedChannel channelTo(int broker) {
+    public ManagedChannel channelTo(int broker) {
         return world.network().channelsOf(host, process).open(brokers.get(broker));
     }
 
-    SimDoor door() {
+    public SimDoor door() {
         return door(process);
     }
 
     /** Returns a connection for another process on the machine of the clients. */
-    SimDoor door(SimulatedProcess owner) {
+    public SimDoor door(SimulatedProcess owner) {
         return new SimDoor(world, brokers, world.network().channelsOf(host, owner));
     }
 
     /** Starts a producer and a reader for each partition that has none. */
-    void work(String topic, int partitions) {
+    public void work(String topic, int partitions) {
         while (!stopped && producers.size() < partitions) {
             int partition = producers.size();
             produce(topic, partition);
@@ -78,7 +78,7 @@ public final class SimClients {
     }
 
     /** Creates a producer that the caller starts and stops. */
-    SimProducer producer(
+    public SimProducer producer(
             String name, String topic, int partition, SimHistory written, RecordForm form) {
         return new SimProducer(
                 world, written, door(), process.executor(name), name, topic, partition, form);
@@ -99,7 +99,7 @@ public final class SimClients {
         reader.start();
     }
 
-    void stopProducing() {
+    public void stopProducing() {
         stopped = true;
         producers.forEach(SimProducer::stop);
     }
@@ -109,21 +109,21 @@ public final class SimClients {
         return producers.stream().allMatch(SimProducer::isIdle);
     }
 
-    void stopReading() {
+    public void stopReading() {
         readers.forEach(SimReader::stop);
         readers.clear();
         streamReader.ifPresent(SimStreamReader::stop);
     }
 
     /** Replaces all readers by new ones that start at the beginning of each partition. */
-    void readAnew(String topic) {
+    public void readAnew(String topic) {
         stopReading();
         history.forgetReads();
         IntStream.range(0, producers.size()).forEach(partition -> read(topic, partition));
     }
 
     /** Returns whether every reader has read all acknowledged records. */
-    boolean allRead() {
+    public boolean allRead() {
         return readers.stream()
                 .allMatch(reader ->
                         reader.nextOffset() >= history.acknowledgedEnd(reader.partition()));

@@ -12,8 +12,18 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.simulation.faults.SimFault;
+import io.taffrail.simulation.faults.SimNemesis;
+import io.taffrail.simulation.groups.SimGroup;
+import io.taffrail.simulation.groups.SimMember;
+import io.taffrail.simulation.planted.NamelessEntries;
+import io.taffrail.simulation.planted.PlantedBug;
+import io.taffrail.simulation.queues.SimQueue;
 import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.simulation.raft.SimRaft;
+import io.taffrail.simulation.tiers.SimTiers;
+import io.taffrail.simulation.tiers.TierOptions;
+import io.taffrail.simulation.transactions.SimTransactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +35,7 @@ import java.util.stream.Collectors;
 
 /** Whole cluster with its clients, on virtual time. The seed decides everything. */
 public final class SimCluster {
-    static final String TOPIC = "orders";
+    public static final String TOPIC = "orders";
 
     private static final int FIRST_CONTROLLER = 100;
     private static final Duration START_AT_MOST = Duration.ofMinutes(1);
@@ -151,15 +161,15 @@ public final class SimCluster {
     }
 
     /** Replaces the decisions of the controllers, before the start. */
-    void decideWith(Decisions other) {
+    public void decideWith(Decisions other) {
         decisions = other;
     }
 
-    void checkAfterEachStep(Runnable check) {
+    public void checkAfterEachStep(Runnable check) {
         stepChecks.add(check);
     }
 
-    long committedEnd(int partition) {
+    public long committedEnd(int partition) {
         return invariants.committedEnd(topicId, partition);
     }
 
@@ -181,14 +191,14 @@ public final class SimCluster {
                 failure -> world.scheduler().after(Duration.ofMillis(500), this::createTopic));
     }
 
-    void require(String what, BooleanSupplier condition) {
+    public void require(String what, BooleanSupplier condition) {
         if (!runUntil(condition, START_AT_MOST)) {
             throw new IllegalStateException("not within " + START_AT_MOST + ": " + what);
         }
     }
 
     /** Runs until {@code condition} holds, which is checked every {@link #LOOK_EVERY}. */
-    boolean runUntil(BooleanSupplier condition, Duration atMost) {
+    public boolean runUntil(BooleanSupplier condition, Duration atMost) {
         long endNanos = world.scheduler().nanoTime() + atMost.toNanos();
         while (world.scheduler().nanoTime() <= endNanos) {
             if (condition.getAsBoolean()) {
@@ -200,7 +210,7 @@ public final class SimCluster {
     }
 
     /** Runs for {@code time}, and checks the invariants every {@link #STEP}. */
-    void runFor(Duration time) {
+    public void runFor(Duration time) {
         for (Duration left = time; !left.isZero() && !left.isNegative(); left = left.minus(STEP)) {
             world.scheduler().runFor(STEP);
             MetadataImage image = image();
@@ -238,7 +248,7 @@ public final class SimCluster {
     }
 
     /** Does the same, but waits for nothing once {@code enough} holds. */
-    void healAndSettle(BooleanSupplier enough) {
+    public void healAndSettle(BooleanSupplier enough) {
         world.note("everything heals");
         world.network().mendAll();
         nodes().forEach(SimNode::resume);
@@ -295,14 +305,14 @@ public final class SimCluster {
         return !runUntil(() -> idle.invariants().log().size() > batches, GROUP_IDLES);
     }
 
-    void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
+    public void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
         if (!runUntil(() -> enough.getAsBoolean() || condition.getAsBoolean(), SETTLE_AT_MOST)) {
             image().forEachPartition(entry -> world.note(entry.toString()));
             world.failed("stuck", new IllegalStateException("not so after the healing: " + what));
         }
     }
 
-    boolean isWhole() {
+    public boolean isWhole() {
         MetadataImage image = image();
         boolean[] whole = {image.topic(TOPIC).isPresent()};
         image.forEachPartition(partition -> whole[0] &= isWhole(partition));
@@ -369,36 +379,36 @@ public final class SimCluster {
         return nodes;
     }
 
-    SimInvariants invariants() {
+    public SimInvariants invariants() {
         return invariants;
     }
 
-    Optional<SimGroup> group() {
+    public Optional<SimGroup> group() {
         return group;
     }
 
     /** Returns the tiers of a cluster that has tiered topics. */
-    SimTiers tiers() {
+    public SimTiers tiers() {
         return tiers.orElseThrow();
     }
 
     /** Returns the queue of a cluster that has one. */
-    SimQueue queue() {
+    public SimQueue queue() {
         return queue.orElseThrow();
     }
 
-    String clusterId() {
+    public String clusterId() {
         return raft.clusterId();
     }
 
     /** Makes the controllers those of another cluster, while all nodes are down. */
-    void succeedWith(String clusterId, ControllerState first) {
+    public void succeedWith(String clusterId, ControllerState first) {
         raft.rename(clusterId);
         controllers.forEach(controller -> controller.beginWith(first));
         newest = first.image();
     }
 
-    SimCopies copies() {
+    public SimCopies copies() {
         return copies;
     }
 
@@ -406,15 +416,15 @@ public final class SimCluster {
         return clients;
     }
 
-    SimAdmin admin() {
+    public SimAdmin admin() {
         return admin;
     }
 
-    SimTopicCycle topicCycle() {
+    public SimTopicCycle topicCycle() {
         return topicCycle;
     }
 
-    BrokerFarewell farewell() {
+    public BrokerFarewell farewell() {
         return farewell;
     }
 

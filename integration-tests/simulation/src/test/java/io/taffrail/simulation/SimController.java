@@ -20,6 +20,8 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.recovery.Survivor;
+import io.taffrail.simulation.planted.PlantedBug;
+import io.taffrail.simulation.planted.SwallowedReports;
 import io.taffrail.simulation.raft.SimRaft;
 import io.taffrail.simulation.raft.SimRaftDisk;
 import io.taffrail.simulation.raft.SimRaftMember;
@@ -116,7 +118,7 @@ public final class SimController extends SimNode {
     }
 
     /** Returns the report for a recovery, as if its log ended with {@code known}. */
-    Survivor report(String clusterId, MetadataImage known) {
+    public Survivor report(String clusterId, MetadataImage known) {
         return new Survivor(
                 clusterId,
                 id(),
@@ -130,7 +132,7 @@ public final class SimController extends SimNode {
     }
 
     /** Appends a command to the log of the active controller. */
-    CompletableFuture<?> submit(Command command) {
+    public CompletableFuture<?> submit(Command command) {
         return services.orElseThrow().quorum().submit(command, clock().wallMs());
     }
 

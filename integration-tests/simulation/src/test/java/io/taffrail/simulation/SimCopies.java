@@ -6,6 +6,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.simulation.faults.FlippedBit;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,7 +23,7 @@ import java.util.Set;
  * and complete. No copy may be lost while the controllers still count an earlier lost one as in
  * sync, nor while a min ISR of one is enough: the lost copies alone could then elect a leader.
  */
-final class SimCopies {
+public final class SimCopies {
     private final SimCluster cluster;
     private final List<FlippedBit> flipped = new ArrayList<>();
     private final Map<Integer, Long> lostUnder = new HashMap<>(); // broker id → broker epoch
@@ -34,7 +35,7 @@ final class SimCopies {
     }
 
     /** Notes a request for a min ISR of one. Returns what must run once it has succeeded. */
-    Runnable askingForMinIsrOfOne() {
+    public Runnable askingForMinIsrOfOne() {
         requestsForOneReplica++;
         return () -> requestsForOneReplica--;
     }
@@ -44,7 +45,7 @@ final class SimCopies {
     }
 
     /** Returns whether every partition survives the loss of all copies on {@code broker}. */
-    boolean canSpare(SimBroker broker) {
+    public boolean canSpare(SimBroker broker) {
         MetadataImage image = cluster.image();
         boolean[] spared = {mayHarmCopies()};
         image.forEachPartition(entry ->
@@ -62,7 +63,7 @@ final class SimCopies {
     }
 
     /** Returns whether the controllers count on a replica that has lost its copy. */
-    boolean isAnyLostUnnoticed() {
+    public boolean isAnyLostUnnoticed() {
         MetadataImage image = cluster.image();
         boolean[] any = {false};
         image.forEachPartition(entry ->
@@ -130,7 +131,7 @@ final class SimCopies {
      * Notes that {@code broker} has lost its copies. The controllers notice when it registers
      * again.
      */
-    void lost(SimBroker broker) {
+    public void lost(SimBroker broker) {
         cluster.image()
                 .broker(broker.id())
                 .ifPresent(known -> lostUnder.put(broker.id(), known.brokerEpoch()));
@@ -140,7 +141,7 @@ final class SimCopies {
      * Returns whether all replicas of all partitions are complete, and no partition has a min ISR
      * of one.
      */
-    boolean areAllWhole() {
+    public boolean areAllWhole() {
         boolean[] whole = {mayHarmCopies()};
         cluster.image()
                 .forEachPartition(entry ->
@@ -152,7 +153,7 @@ final class SimCopies {
     }
 
     /** Notes that {@code broker} now has old copies, which the controllers cannot see. */
-    void setBack(SimBroker broker) {
+    public void setBack(SimBroker broker) {
         setBack.add(broker.id());
         cluster.clients().history().diskSetBack();
         cluster.invariants().setBack(cluster.image(), broker.id());
@@ -162,12 +163,12 @@ final class SimCopies {
      * Returns whether a bit in that file is flipped already. Damage after it could not be told
      * apart.
      */
-    boolean isFlipped(SimBroker broker, Path file) {
+    public boolean isFlipped(SimBroker broker, Path file) {
         return flipped.stream().anyMatch(bit -> bit.broker() == broker && bit.file().equals(file));
     }
 
     /** Flips a bit in {@code file}. */
-    void flip(SimBroker broker, PartitionLog log, Path file, int at, int bit) {
+    public void flip(SimBroker broker, PartitionLog log, Path file, int at, int bit) {
         FlippedBit flip = FlippedBit.in(broker, log, file, at);
         broker.disk().flipBit(file, at, bit);
         cluster.world().note("a bit is flipped: " + flip);

@@ -12,7 +12,7 @@ import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.peer.ChannelFactory;
+import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -27,7 +27,7 @@ import java.util.function.Function;
  * Connection of a client to the cluster. Calls go to the leader if a broker has named it, else to
  * any broker. Makes one call at a time and does not retry.
  */
-final class SimDoor {
+public final class SimDoor {
     private static final Duration DEADLINE = Duration.ofSeconds(5);
 
     private final SimWorld world;
@@ -47,7 +47,7 @@ final class SimDoor {
         return brokers.get(world.random().nextInt(brokers.size()));
     }
 
-    ManagedChannel channel() {
+    public ManagedChannel channel() {
         return channels.computeIfAbsent(door.toString(), address -> factory.open(door));
     }
 
@@ -55,7 +55,7 @@ final class SimDoor {
      * Calls the broker that is believed to lead, with a deadline. A failure may name the present
      * leader for the next call.
      */
-    <R> void call(
+    public <R> void call(
             Function<Channel, ListenableFuture<R>> call,
             Consumer<R> answered,
             Consumer<Optional<LogFailure>> failed) {
@@ -86,11 +86,11 @@ final class SimDoor {
     }
 
     /** Turns to the next broker, as a stock channel does that its broker refuses. */
-    void rotate() {
+    public void rotate() {
         door = brokers.get((brokers.indexOf(door) + 1) % brokers.size());
     }
 
-    void moveOn(Optional<LogFailure> said) {
+    public void moveOn(Optional<LogFailure> said) {
         String leader = said.map(each -> each.metadata().get("leader_address")).orElse(null);
         door = leader == null ? any() : HostPort.parse(leader);
     }

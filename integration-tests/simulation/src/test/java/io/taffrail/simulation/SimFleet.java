@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.peer.ChannelFactory;
+import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.simulation.planted.PlantedBug;
 import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.simulation.raft.SimRaft;
 import io.taffrail.testsupport.SimulatedProcess;

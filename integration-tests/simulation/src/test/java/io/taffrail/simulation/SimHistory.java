@@ -42,7 +42,7 @@ public final class SimHistory {
     /**
      * @param committedEnd exclusive end of what any leader has ever committed, by partition
      */
-    SimHistory(IntToLongFunction committedEnd) {
+    public SimHistory(IntToLongFunction committedEnd) {
         this.committedEnd = committedEnd;
     }
 
@@ -61,11 +61,11 @@ public final class SimHistory {
     }
 
     /** Notes that acknowledged records may be lost, so that their offsets get other records. */
-    void allowLoss() {
+    public void allowLoss() {
         lossy = true;
     }
 
-    boolean isLossy() {
+    public boolean isLossy() {
         return lossy;
     }
 
@@ -103,12 +103,12 @@ public final class SimHistory {
         seen("read", record, place);
     }
 
-    void uploaded(String record, int partition, long offset) {
+    public void uploaded(String record, int partition, long offset) {
         seen("uploaded", record, new Place(partition, offset));
     }
 
     /** Notes a record that a worker has received, or that has become a dead letter. */
-    void delivered(String record, Place place) {
+    public void delivered(String record, Place place) {
         seen("delivered", record, place);
     }
 
@@ -135,24 +135,24 @@ public final class SimHistory {
         }
     }
 
-    void anomaly(String what) {
+    public void anomaly(String what) {
         anomalies.add(what);
     }
 
     /** Notes a request to delete all records before an offset. */
-    void deleting(int partition, long beforeOffset) {
+    public void deleting(int partition, long beforeOffset) {
         deleting.merge(partition, beforeOffset, Math::max);
     }
 
     /**
      * Notes that the request was answered. From now on no leader may return these records (P16).
      */
-    void deleted(int partition, long logStartOffset) {
+    public void deleted(int partition, long logStartOffset) {
         deleted.merge(partition, logStartOffset, Math::max);
     }
 
     /** Returns the highest offset at which the partition may start. */
-    long mayBeginAt(int partition) {
+    public long mayBeginAt(int partition) {
         return deleting.getOrDefault(partition, 0L);
     }
 
@@ -162,7 +162,7 @@ public final class SimHistory {
     }
 
     /** Returns the acknowledged records that were not read at the end, except deleted ones. */
-    List<String> lost() {
+    public List<String> lost() {
         return acknowledged.entrySet().stream()
                 .filter(each -> !mayBeDeleted(each.getValue()))
                 .filter(each -> !each.getKey().equals(read.get(each.getValue())))
@@ -185,7 +185,7 @@ public final class SimHistory {
     }
 
     /** Returns the exclusive end of the acknowledged records of a partition. */
-    long acknowledgedEnd(int partition) {
+    public long acknowledgedEnd(int partition) {
         return acknowledged.values().stream()
                 .filter(place -> place.partition() == partition)
                 .mapToLong(place -> place.offset() + 1)

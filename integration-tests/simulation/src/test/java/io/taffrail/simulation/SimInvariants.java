@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.partition.FollowerState;
-import io.taffrail.broker.partition.LeaderState;
-import io.taffrail.broker.partition.LeadershipStart;
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.replication.decide.FollowerState;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.replication.decide.LeadershipStart;
+import io.taffrail.broker.replication.decide.ReplicaRules;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
@@ -13,6 +13,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.tier.Unfilled;
+import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.raft.Decisions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -36,7 +37,7 @@ import java.util.function.Predicate;
  * not move below the min ISR (I3, I5). Logs are equal (I2). Reports only the first violation,
  * because others may follow from it.
  */
-final class SimInvariants {
+public final class SimInvariants {
     private static final int READ_BYTES = 1 << 20;
     private static final int STORED_EVERY = 5; // checks; this one takes as long as all others
     private static final int LOGS_EVERY = 10; // steps
@@ -151,7 +152,7 @@ final class SimInvariants {
     }
 
     /** Returns the exclusive end of what any leader has ever committed. */
-    long committedEnd(TopicId topicId, int partition) {
+    public long committedEnd(TopicId topicId, int partition) {
         long end = 0;
         for (Leadership each : leadershipsOf(topicId, partition).values()) {
             end = Math.max(end, each.state.highWatermark());
@@ -160,7 +161,7 @@ final class SimInvariants {
     }
 
     /** Returns the log of the leader in this entry, once that leader has taken its role. */
-    Optional<PartitionLog> leadersLog(PartitionEntry entry) {
+    public Optional<PartitionLog> leadersLog(PartitionEntry entry) {
         return Optional.ofNullable(leadershipsOf(entry).get(entry.leaderEpoch()))
                 .filter(Leadership::isAlive)
                 .flatMap(leadership -> leadership.broker.log(entry));

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.storage.Machine;
+import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.simulation.planted.PlantedBug;
 import java.io.Closeable;
 import java.nio.file.Path;
 import java.util.Optional;

@@ -26,7 +26,7 @@ public abstract class SimNode {
         this.clock = world.new MachineClock();
     }
 
-    static HostPort address(int id) {
+    public static HostPort address(int id) {
         return new HostPort("127.0.0.1", FIRST_PORT + id);
     }
 
@@ -47,7 +47,7 @@ public abstract class SimNode {
     }
 
     /** Returns the number of processes so far, including the present one. */
-    final int lives() {
+    public final int lives() {
         return lives;
     }
 

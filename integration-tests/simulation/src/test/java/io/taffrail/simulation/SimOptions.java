@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.group.GroupBug;
+import io.taffrail.broker.coordinator.decide.GroupBug;
+import io.taffrail.simulation.queues.QueueOptions;
+import io.taffrail.simulation.tiers.TierOptions;
 import java.util.Map;
 import java.util.Optional;
 
@@ -111,7 +113,7 @@ public record SimOptions(
                 queue);
     }
 
-    SimOptions withTier(TierOptions tiered) {
+    public SimOptions withTier(TierOptions tiered) {
         return new SimOptions(
                 controllers,
                 brokers,
@@ -125,7 +127,7 @@ public record SimOptions(
                 queue);
     }
 
-    SimOptions withQueue(QueueOptions work) {
+    public SimOptions withQueue(QueueOptions work) {
         return new SimOptions(
                 controllers,
                 brokers,
@@ -140,12 +142,12 @@ public record SimOptions(
     }
 
     /** Returns whether the faults may lose acknowledged records that are not uploaded. */
-    boolean isLossy() {
+    public boolean isLossy() {
         return tier.filter(TierOptions::lossy).isPresent();
     }
 
     /** Returns the settings that make a topic tiered, or none. */
-    Map<String, String> tierConfigs() {
+    public Map<String, String> tierConfigs() {
         return tier.map(TierOptions::configs).orElse(Map.of());
     }
 }

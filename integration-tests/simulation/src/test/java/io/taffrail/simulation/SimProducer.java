@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
  * Idempotent producer of one partition. Sends numbered records, one request at a time, and repeats
  * each request until it is answered.
  */
-final class SimProducer {
+public final class SimProducer {
     private static final int MOST_RECORDS = 4;
     private static final int LONGEST_PAUSE_MS = 60;
     private static final int LONGEST_BACK_OFF_MS = 250;
@@ -64,23 +64,23 @@ final class SimProducer {
         this.form = form;
     }
 
-    void start() {
+    public void start() {
         thread.execute(this::init);
     }
 
     /** Starts with an id that the cluster is assumed to have just assigned. */
-    void startAs(long id, int epoch) {
+    public void startAs(long id, int epoch) {
         producerId = id;
         producerEpoch = epoch;
         thread.execute(this::next);
     }
 
     /** Stops sending new records. A request without an answer is still repeated. */
-    void stop() {
+    public void stop() {
         stopped = true;
     }
 
-    boolean isIdle() {
+    public boolean isIdle() {
         return stopped && unanswered.isEmpty();
     }
 

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.group.GroupBug;
+import io.taffrail.broker.coordinator.decide.GroupBug;
+import io.taffrail.simulation.faults.Disturbance;
+import io.taffrail.simulation.faults.SimFault;
+import io.taffrail.simulation.planted.PlantedBug;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.Duration;
@@ -19,7 +22,7 @@ import java.util.Set;
  * @param wrong anomalies; empty if the run passed
  * @param trace events of the run, a line for each
  */
-record SimRun(
+public record SimRun(
         long seed,
         Map<SimFault, Integer> done,
         int lateArrivals,
@@ -28,12 +31,12 @@ record SimRun(
         List<String> trace) {
     private static final int LAST_LINES = 400;
 
-    static SimRun of(
+    public static SimRun of(
             long seed, SimOptions options, PlantedBug bug, Set<SimFault> faults, Duration time) {
         return of(new SimCluster(seed, options, bug), Disturbance.random(faults, time));
     }
 
-    static SimRun of(SimCluster cluster, Disturbance disturbance) {
+    public static SimRun of(SimCluster cluster, Disturbance disturbance) {
         List<String> wrong = new ArrayList<>();
         Map<SimFault, Integer> done = Map.of();
         try (LoggedBugs bugs = new LoggedBugs()) {
@@ -73,17 +76,17 @@ record SimRun(
                 && cluster.bug().isConvictedBy(cluster.anomalies());
     }
 
-    boolean isRight() {
+    public boolean isRight() {
         return wrong.isEmpty();
     }
 
     /** Returns whether an anomaly contains this text. */
-    boolean found(String finding) {
+    public boolean found(String finding) {
         return wrong.stream().anyMatch(each -> each.contains(finding));
     }
 
     /** Returns the end of the trace with the anomalies. The seed repeats the run exactly. */
-    String report() {
+    public String report() {
         List<String> told = trace.stream().filter(line -> !isOfClients(line)).toList();
         List<String> last = told.subList(Math.max(0, told.size() - LAST_LINES), told.size());
         return "seed %d, faults %s%n%s%n%s"

@@ -22,50 +22,50 @@ import java.util.function.Function;
  * Steps for scripts of faults in a started cluster. They concern partition 0 of the main topic. The
  * seed still decides the timing, and the healing ends the faults that are left.
  */
-final class SimScript {
+public final class SimScript {
     private static final Duration PATIENCE = Duration.ofSeconds(10);
     private static final int REQUESTS = 10;
 
     private final SimCluster cluster;
     private final BooleanSupplier enough;
 
-    SimScript(SimCluster cluster, BooleanSupplier enough) {
+    public SimScript(SimCluster cluster, BooleanSupplier enough) {
         this.cluster = cluster;
         this.enough = enough;
     }
 
-    SimCluster cluster() {
+    public SimCluster cluster() {
         return cluster;
     }
 
-    PartitionEntry partition() {
+    public PartitionEntry partition() {
         return partitionOf(SimCluster.TOPIC);
     }
 
-    PartitionEntry partitionOf(String topic) {
+    public PartitionEntry partitionOf(String topic) {
         return cluster.image().topic(topic).orElseThrow().partition(0).orElseThrow();
     }
 
-    SimBroker leader() {
+    public SimBroker leader() {
         return cluster.brokers().get(partition().leader().orElseThrow());
     }
 
     /** Returns the brokers other than the leader. */
-    List<SimBroker> followers() {
+    public List<SimBroker> followers() {
         SimBroker leader = leader();
         return cluster.brokers().stream().filter(broker -> broker != leader).toList();
     }
 
-    boolean isInIsr(SimBroker broker) {
+    public boolean isInIsr(SimBroker broker) {
         return partition().isr().contains(broker.id());
     }
 
-    void pass(int ms) {
+    public void pass(int ms) {
         cluster.runUntil(enough, Duration.ofMillis(ms));
     }
 
     /** Runs until a condition holds. The run fails if the script never reaches its situation. */
-    void await(String what, BooleanSupplier condition) {
+    public void await(String what, BooleanSupplier condition) {
         if (!cluster.runUntil(() -> enough.getAsBoolean() || condition.getAsBoolean(), PATIENCE)) {
             throw new IllegalStateException("not within " + PATIENCE + ": " + what);
         }
@@ -74,40 +74,40 @@ final class SimScript {
     /**
      * Does the same, but returns right after the event that fulfils it, and checks no invariants.
      */
-    void awaitExactly(String what, BooleanSupplier condition) {
+    public void awaitExactly(String what, BooleanSupplier condition) {
         if (!cluster.world().scheduler().runUntil(condition, PATIENCE)) {
             throw new IllegalStateException("not within " + PATIENCE + ": " + what);
         }
     }
 
     /** Runs until all replicas are in sync, and the partition has some records. */
-    void warmUp() {
+    public void warmUp() {
         await("the partition has records", () -> cluster.isWhole() && cluster.committedEnd(0) > 20);
     }
 
     /** Blocks the packets from one node to others. Their packets to it still arrive. */
-    void cut(SimNode from, List<? extends SimNode> others) {
+    public void cut(SimNode from, List<? extends SimNode> others) {
         cluster.world().note(from + " does not reach " + others);
         others.forEach(to -> cluster.world().network().cut(from.id(), to.id()));
     }
 
-    void mend(SimNode from, List<? extends SimNode> others) {
+    public void mend(SimNode from, List<? extends SimNode> others) {
         cluster.world().note(from + " reaches " + others);
         others.forEach(to -> cluster.world().network().mend(from.id(), to.id()));
     }
 
-    void mendAll() {
+    public void mendAll() {
         cluster.world().note("all links work");
         cluster.world().network().mendAll();
     }
 
     /** Holds back the fsyncs of appends. A checkpoint still forces the logs every 2 s. */
-    void stall(SimBroker broker, int ms) {
+    public void stall(SimBroker broker, int ms) {
         broker.stall().begin(Duration.ofMillis(ms), Duration.ZERO);
     }
 
     /** Pauses followers when the leader has just appended a batch that they lack. */
-    void pauseBehind(List<SimBroker> followers) {
+    public void pauseBehind(List<SimBroker> followers) {
         PartitionEntry entry = partition();
         PartitionLog leading = leader().log(entry).orElseThrow();
         long end = leading.logEndOffset();
@@ -116,14 +116,14 @@ final class SimScript {
     }
 
     /** Pauses followers until they have left the ISR. Their sessions outlast that. */
-    void pauseUntilDropped(List<SimBroker> followers) {
+    public void pauseUntilDropped(List<SimBroker> followers) {
         pauseBehind(followers);
         await(followers + " have left the ISR", () -> followers.stream().noneMatch(this::isInIsr));
         pass(20); // for the leader's metadata
     }
 
     /** Makes a member of the ISR the leader, and runs until it has taken that role. */
-    void elect(SimBroker next) {
+    public void elect(SimBroker next) {
         ElectLeadersRequest request =
                 ElectLeadersRequest.newBuilder()
                         .setElectionType(ElectionType.ELECTION_TYPE_CLEAN)
@@ -139,7 +139,7 @@ final class SimScript {
                                 && cluster.invariants().leadersLog(partition()).isPresent());
     }
 
-    void setMinIsr(int minIsr, SimBroker via) {
+    public void setMinIsr(int minIsr, SimBroker via) {
         AlterTopicConfigRequest request =
                 AlterTopicConfigRequest.newBuilder()
                         .setTopic(SimCluster.TOPIC)
@@ -153,7 +153,7 @@ final class SimScript {
     }
 
     /** Moves the only replica to another broker. */
-    void moveTo(SimBroker target) {
+    public void moveTo(SimBroker target) {
         ReassignPartitionsRequest request =
                 ReassignPartitionsRequest.newBuilder()
                         .addReassignments(

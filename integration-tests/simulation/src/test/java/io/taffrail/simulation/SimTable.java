@@ -14,8 +14,8 @@ import java.util.List;
  * Compacted topic with one partition, and its producer. Segments are small and tombstones expire at
  * once, so that compaction runs often.
  */
-final class SimTable {
-    static final String TOPIC = "table";
+public final class SimTable {
+    public static final String TOPIC = "table";
 
     private static final Duration AGAIN = Duration.ofMillis(500);
 

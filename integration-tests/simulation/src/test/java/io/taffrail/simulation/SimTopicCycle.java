@@ -29,8 +29,8 @@ import java.util.TreeMap;
  * Deletes a topic and creates it again with the same name, again and again. Each topic is written
  * and read. It must keep its acknowledged records and show none of earlier topics.
  */
-final class SimTopicCycle {
-    static final String NAME = "drafts";
+public final class SimTopicCycle {
+    public static final String NAME = "drafts";
 
     private static final int RECORDS = 3;
     private static final Duration AGAIN = Duration.ofMillis(200);
@@ -61,7 +61,7 @@ final class SimTopicCycle {
     }
 
     /** Starts the next cycle, unless one is in progress. */
-    void begin(Runnable told) {
+    public void begin(Runnable told) {
         if (busy) {
             return;
         }

@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param batch producer and sequence of its entry
  * @param entryBytes size of its entry if it is the last offset there, else 0
  */
-record StoredRecord(
+public record StoredRecord(
         long offset,
         int leaderEpoch,
         long timestampMs,
@@ -31,15 +31,15 @@ record StoredRecord(
         boolean aborted,
         Batch batch,
         int entryBytes) {
-    record Batch(long producerId, int producerEpoch, int baseSequence) {}
+    public record Batch(long producerId, int producerEpoch, int baseSequence) {}
 
     /** Returns whether a reader of committed records gets it. */
-    boolean isVisible() {
+    public boolean isVisible() {
         return value.isPresent() && !aborted;
     }
 
     /** Downloads a data object, and returns all its offsets. */
-    static List<StoredRecord> allOf(PartitionObjects objects, TierNode object)
+    public static List<StoredRecord> allOf(PartitionObjects objects, TierNode object)
             throws StoreException {
         List<StoredRecord> records = new ArrayList<>();
         for (TierChunk chunk : objects.footer(object).getChunksList()) {

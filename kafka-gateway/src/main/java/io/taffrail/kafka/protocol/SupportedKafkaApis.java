@@ -1,6 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol;
 
+import io.taffrail.kafka.protocol.access.AlterQuotasHandler;
+import io.taffrail.kafka.protocol.access.AlterUsersHandler;
+import io.taffrail.kafka.protocol.access.CreateAclsHandler;
+import io.taffrail.kafka.protocol.access.DeleteAclsHandler;
+import io.taffrail.kafka.protocol.access.DescribeAclsHandler;
+import io.taffrail.kafka.protocol.access.DescribeQuotasHandler;
+import io.taffrail.kafka.protocol.access.DescribeUsersHandler;
+import io.taffrail.kafka.protocol.admin.AlterConfigsHandler;
+import io.taffrail.kafka.protocol.admin.AlterLogDirsHandler;
+import io.taffrail.kafka.protocol.admin.AlterReassignmentsHandler;
+import io.taffrail.kafka.protocol.admin.CreatePartitionsHandler;
+import io.taffrail.kafka.protocol.admin.CreateTopicsHandler;
+import io.taffrail.kafka.protocol.admin.DeleteRecordsHandler;
+import io.taffrail.kafka.protocol.admin.DeleteTopicsHandler;
+import io.taffrail.kafka.protocol.admin.DescribeClusterHandler;
+import io.taffrail.kafka.protocol.admin.DescribeConfigsHandler;
+import io.taffrail.kafka.protocol.admin.DescribeLogDirsHandler;
+import io.taffrail.kafka.protocol.admin.ElectLeadersHandler;
+import io.taffrail.kafka.protocol.admin.IncrementalAlterConfigsHandler;
+import io.taffrail.kafka.protocol.admin.ListPartitionReassignmentsHandler;
+import io.taffrail.kafka.protocol.admin.MetadataHandler;
+import io.taffrail.kafka.protocol.groups.ConsumerGroupDescribeHandler;
+import io.taffrail.kafka.protocol.groups.ConsumerGroupHeartbeatHandler;
+import io.taffrail.kafka.protocol.groups.DeleteGroupsHandler;
+import io.taffrail.kafka.protocol.groups.DescribeGroupsHandler;
+import io.taffrail.kafka.protocol.groups.FindCoordinatorHandler;
+import io.taffrail.kafka.protocol.groups.HeartbeatHandler;
+import io.taffrail.kafka.protocol.groups.JoinGroupHandler;
+import io.taffrail.kafka.protocol.groups.LeaveGroupHandler;
+import io.taffrail.kafka.protocol.groups.ListGroupsHandler;
+import io.taffrail.kafka.protocol.groups.OffsetCommitHandler;
+import io.taffrail.kafka.protocol.groups.OffsetDeleteHandler;
+import io.taffrail.kafka.protocol.groups.OffsetFetchHandler;
+import io.taffrail.kafka.protocol.groups.ShareGroupHeartbeatHandler;
+import io.taffrail.kafka.protocol.groups.SyncGroupHandler;
+import io.taffrail.kafka.protocol.records.FetchHandler;
+import io.taffrail.kafka.protocol.records.ListOffsetsHandler;
+import io.taffrail.kafka.protocol.records.OffsetForLeaderEpochHandler;
+import io.taffrail.kafka.protocol.records.ProduceHandler;
+import io.taffrail.kafka.protocol.session.Api;
+import io.taffrail.kafka.protocol.session.ApiVersionsHandler;
+import io.taffrail.kafka.protocol.session.SaslAuthenticateHandler;
+import io.taffrail.kafka.protocol.session.SaslHandshakeHandler;
+import io.taffrail.kafka.protocol.transactions.InitProducerIdHandler;
+import io.taffrail.kafka.protocol.transactions.TransactionHandlers;
+import io.taffrail.kafka.protocol.transactions.TransactionListHandlers;
+import io.taffrail.kafka.protocol.transactions.TxnOffsetCommitHandler;
 import java.util.List;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -56,7 +103,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Table of all requests that the gateway advertises, each with its last version and its handler. A
- * connection gets it through {@link Services}, so that it need not know the handlers.
+ * connection gets it through {@code Services}, so that it need not know the handlers.
  */
 public final class SupportedKafkaApis {
     private SupportedKafkaApis() {}

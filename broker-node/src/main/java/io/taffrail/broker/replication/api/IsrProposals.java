@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.partition.IsrProposal;
-import io.taffrail.broker.partition.ProposalAnswer;
+import io.taffrail.broker.replication.decide.IsrProposal;
+import io.taffrail.broker.replication.decide.ProposalAnswer;
 import java.util.function.Consumer;
 
 /** Sender of leaders' proposals to the active controller (P9). Must not block. */

@@ -20,12 +20,12 @@ public interface LeaderShares {
 
     /**
      * Completes with the batches of a transaction once they are committed, if they hold exactly
-     * {@code recordCount} records (T3). Otherwise fails with a {@link RefusedException}.
+     * {@code recordCount} records (T3). Otherwise fails with a {@code RefusedException}.
      */
     CompletableFuture<UndecidedShare> confirm(TransactionId id, int recordCount, Duration timeout);
 
     /**
-     * Appends a marker, and completes once it is committed (T7). Otherwise fails with a {@link
+     * Appends a marker, and completes once it is committed (T7). Otherwise fails with a {@code
      * RefusedException}.
      */
     CompletableFuture<Void> mark(TransactionId id, ConfirmedShare share, Duration timeout);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.partition.LeaderState;
+import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.api;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.stream.LogQueues;
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.RecentEntries;

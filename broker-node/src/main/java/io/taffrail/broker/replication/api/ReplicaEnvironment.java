@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.hold.Holds;
-import io.taffrail.broker.memory.MemoryPlan;
-import io.taffrail.broker.partition.ReplicaRules;
+import io.taffrail.broker.MemoryPlan;
+import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.hold.Holds;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.PartitionTier;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
 

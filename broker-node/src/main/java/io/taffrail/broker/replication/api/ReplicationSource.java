@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.api;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.model.TopicPartition;
 
 /**

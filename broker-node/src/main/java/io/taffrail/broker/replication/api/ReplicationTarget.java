@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication.api;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpen;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.TopicPartition;
 import java.nio.ByteBuffer;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.decide.FollowerOpen;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.OffsetAndEpoch;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
+import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.List;

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.partition.FollowerAck;
-import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
+import io.taffrail.broker.replication.decide.FollowerAck;
+import io.taffrail.broker.replication.decide.FollowerOpen;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;

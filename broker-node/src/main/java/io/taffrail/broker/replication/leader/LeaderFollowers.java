@@ -2,15 +2,15 @@
 package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerAck;
-import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicationSource;
-import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.replication.decide.FollowerAck;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;

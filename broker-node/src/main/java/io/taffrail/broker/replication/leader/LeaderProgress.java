@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.partition.ClusterMembers;
-import io.taffrail.broker.partition.FollowerAck;
-import io.taffrail.broker.partition.FollowerOpen;
-import io.taffrail.broker.partition.IsrProposal;
-import io.taffrail.broker.partition.LeaderState;
-import io.taffrail.broker.partition.LeadershipStart;
-import io.taffrail.broker.partition.ProposalAnswer;
-import io.taffrail.broker.partition.Removals;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
+import io.taffrail.broker.replication.decide.ClusterMembers;
+import io.taffrail.broker.replication.decide.FollowerAck;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.IsrProposal;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.replication.decide.LeadershipStart;
+import io.taffrail.broker.replication.decide.ProposalAnswer;
+import io.taffrail.broker.replication.decide.Removals;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.PartitionEntry;

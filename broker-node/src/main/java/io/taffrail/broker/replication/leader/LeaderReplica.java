@@ -2,8 +2,6 @@
 package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.ClusterMembers;
-import io.taffrail.broker.partition.LeaderState;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.LeaderShares;
@@ -12,9 +10,11 @@ import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.api.ReplicationSource;
-import io.taffrail.broker.stream.LogQueues;
-import io.taffrail.broker.tier.PartitionTier;
-import io.taffrail.broker.tier.TieredLeader;
+import io.taffrail.broker.replication.decide.ClusterMembers;
+import io.taffrail.broker.replication.decide.LeaderState;
+import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.TieredLeader;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
@@ -309,7 +309,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     /**
-     * Returns the high watermark during a {@link CommitHold}, or empty if it is unknown or the
+     * Returns the high watermark during a {@code CommitHold}, or empty if it is unknown or the
      * epoch has ended.
      */
     public OptionalLong heldHighWatermark() {

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.hold.Holds;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.api.FailedLog;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.hold.Holds;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Acks;

@@ -3,7 +3,7 @@ package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.stream.StreamFailure;
+import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.stream.SlotPump;
+import io.taffrail.broker.transport.stream.SlotPump;
 import java.util.LinkedHashSet;
 import java.util.Set;
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.metadata.ClusterView;
 import io.taffrail.broker.replication.api.ReplicationSources;
+import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;

@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.stream.SlotPump;
-import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.StreamResponse;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.Set;

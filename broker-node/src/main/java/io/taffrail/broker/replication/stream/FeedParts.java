@@ -3,9 +3,9 @@ package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.ReplicateRequest;
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.stream.ServerStream;
-import io.taffrail.broker.stream.SlotPump;
-import io.taffrail.broker.stream.StreamResponse;
+import io.taffrail.broker.transport.stream.ServerStream;
+import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.StreamResponse;
 
 /**
  * Parts of a feed that its slots use.

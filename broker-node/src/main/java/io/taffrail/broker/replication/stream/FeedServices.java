@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.stream.ByteBudget;
-import io.taffrail.broker.stream.ZeroCopy;
+import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.ZeroCopy;
 
 /**
  * Objects that all feeds share.

@@ -13,7 +13,7 @@ import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
-import io.taffrail.broker.stream.UniqueQueue;
+import io.taffrail.broker.transport.stream.UniqueQueue;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.stream.ReceiveBuffers;
+import io.taffrail.broker.transport.stream.ReceiveBuffers;
 import io.taffrail.model.Clock;
 import java.util.List;
 import java.util.Random;

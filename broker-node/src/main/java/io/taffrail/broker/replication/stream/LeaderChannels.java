@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.stream;
 
 import io.grpc.Channel;
-import io.taffrail.broker.metadata.ClusterView;
-import io.taffrail.broker.peer.PeerChannels;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Optional;
 import java.util.concurrent.Executor;

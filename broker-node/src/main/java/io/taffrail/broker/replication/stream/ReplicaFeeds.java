@@ -7,12 +7,12 @@ import io.grpc.ServiceDescriptor;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.stream.ByteBudget;
-import io.taffrail.broker.stream.EntrySource;
-import io.taffrail.broker.stream.InjectingAllocator;
-import io.taffrail.broker.stream.StreamResponse;
-import io.taffrail.broker.stream.StreamResponseMarshaller;
-import io.taffrail.broker.stream.ZeroCopy;
+import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.EntrySource;
+import io.taffrail.broker.transport.stream.InjectingAllocator;
+import io.taffrail.broker.transport.stream.StreamResponse;
+import io.taffrail.broker.transport.stream.StreamResponseMarshaller;
+import io.taffrail.broker.transport.stream.ZeroCopy;
 import java.util.Optional;
 
 /**

@@ -3,7 +3,7 @@ package io.taffrail.broker.replication.stream;
 
 import io.grpc.Status;
 import io.taffrail.broker.replication.api.ReplicationTarget;
-import io.taffrail.broker.stream.StreamThread;
+import io.taffrail.broker.transport.stream.StreamThread;
 import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.stream.EntryHeaders;
-import io.taffrail.broker.stream.ReceiveBuffers.Loan;
+import io.taffrail.broker.transport.stream.EntryHeaders;
+import io.taffrail.broker.transport.stream.ReceiveBuffers.Loan;
 import java.nio.ByteBuffer;
 import java.util.List;
 

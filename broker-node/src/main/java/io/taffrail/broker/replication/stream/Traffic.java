@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.api.internal.v1.TrafficClass;
-import io.taffrail.broker.peer.PeerChannels;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.transport.peer.PeerChannels;
 
 /**
  * Classes of traffic. Each has its own stream and connection to a leader, so that replicas that

@@ -2,12 +2,12 @@
 package io.taffrail.broker.replication.stream;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.OpenOutcome;
 import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationSource;
-import io.taffrail.broker.stream.LogQueues;
+import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;

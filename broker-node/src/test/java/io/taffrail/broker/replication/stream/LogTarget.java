@@ -4,9 +4,9 @@ package io.taffrail.broker.replication.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.Subscription;
-import io.taffrail.broker.partition.FollowerOpen;
 import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.decide.FollowerOpen;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;

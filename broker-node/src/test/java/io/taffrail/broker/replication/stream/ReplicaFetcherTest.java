@@ -11,7 +11,7 @@ import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.TrafficClass;
 import io.taffrail.broker.replication.api.ReplicaMarks;
-import io.taffrail.broker.stream.EntryHeaders;
+import io.taffrail.broker.transport.stream.EntryHeaders;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.testsupport.SimulatedDisk;

@@ -9,7 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.taffrail.api.internal.v1.ReplicaMarks;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.v1.RecordBatch;
-import io.taffrail.broker.stream.ReceiveBuffers;
+import io.taffrail.broker.transport.stream.ReceiveBuffers;
 import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;

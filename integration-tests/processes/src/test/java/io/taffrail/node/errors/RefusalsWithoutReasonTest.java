@@ -25,9 +25,15 @@ class RefusalsWithoutReasonTest {
             List.of(
                     Path.of("../../ratis-controller/src/main/java"),
                     BROKER.resolve("admin"),
+                    BROKER.resolve("backups/restore"),
+                    BROKER.resolve("backups/store"),
                     BROKER.resolve("coordinator"),
-                    BROKER.resolve("group"),
-                    BROKER.resolve("metadata"));
+                    BROKER.resolve("groups/decide"),
+                    BROKER.resolve("groups/describe"),
+                    BROKER.resolve("groups/service"),
+                    BROKER.resolve("transactions/decide"),
+                    BROKER.resolve("transactions/writers"),
+                    BROKER.resolve("state/metadata"));
 
     /**
      * Any status of gRPC that is no failure of the node or the network, or an error without a

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.fetch.StoredBatch;
-import io.taffrail.broker.group.GroupRecord;
+import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.records.fetch.StoredBatch;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.batch.RecordCursor;

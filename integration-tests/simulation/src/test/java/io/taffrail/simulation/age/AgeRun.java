@@ -3,7 +3,7 @@ package io.taffrail.simulation.age;
 
 import com.google.common.base.Throwables;
 import io.taffrail.simulation.LoggedBugs;
-import io.taffrail.simulation.PointExpiryModel;
+import io.taffrail.simulation.backups.PointExpiryModel;
 import io.taffrail.testsupport.SimulatedStore;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -9,7 +9,7 @@ import io.grpc.Deadline;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.broker.peer.ChannelFactory;
+import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.SimulatedScheduler;

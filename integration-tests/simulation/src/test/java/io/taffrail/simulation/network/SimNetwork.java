@@ -3,7 +3,7 @@ package io.taffrail.simulation.network;
 
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
-import io.taffrail.broker.peer.ChannelFactory;
+import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.SimulatedScheduler;

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.admin.topics;
+
+import io.taffrail.api.TopicIdTranslator;
+import io.taffrail.api.internal.v1.BackupIndex;
+import io.taffrail.api.internal.v1.BackupPiece;
+import io.taffrail.api.internal.v1.BackupTopic;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.tier.BackupPoint;
+import io.taffrail.tier.backup.BackupStore;
+import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.store.StoreException;
+import java.lang.ref.SoftReference;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * Proves that a recovery point can bring back a topic, before that topic is deleted (B21). A point
+ * reuses the objects of earlier ones, so its success says nothing about those. Thread-safe.
+ */
+final class DeletionPointCheck {
+    /** Size up to which a topic is downloaded. In a larger one, only the objects' sizes count. */
+    private static final long MAX_DOWNLOADED_BYTES = 256 << 20;
+
+    private record Opened(BackupPoint point, BackupIndex index, PointCheck check) {}
+
+    private final BackupStore store;
+    private final Executor threads;
+
+    /** Checks run one after the other, because each holds an index and a listing in memory. */
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+
+    /** Serves all topics that are deleted with one point. */
+    private SoftReference<Opened> opened = new SoftReference<>(null);
+
+    DeletionPointCheck(BackupStore store, Executor threads) {
+        this.store = store;
+        this.threads = threads;
+    }
+
+    /**
+     * Completes with the offsets of the topic, and of its readers' state, that the point cannot
+     * restore.
+     */
+    synchronized CompletableFuture<List<PointCheck.Hole>> holes(
+            BackupPoint point, TopicId topicId) {
+        CompletableFuture<List<PointCheck.Hole>> holes =
+                last.thenCompose(earlier -> Lanes.call(point, this::open, threads))
+                        .thenCompose(found -> holes(found, topicId));
+        last = holes.exceptionally(thrown -> List.of());
+        return holes;
+    }
+
+    private Opened open(BackupPoint point) throws StoreException {
+        Opened found = opened.get();
+        if (found == null || !found.point.equals(point)) {
+            found =
+                    new Opened(
+                            point,
+                            store.index(point),
+                            PointCheck.after(store, point.clusterId(), threads, 1));
+            opened = new SoftReference<>(found);
+        }
+        return found;
+    }
+
+    private static CompletableFuture<List<PointCheck.Hole>> holes(Opened found, TopicId topicId) {
+        List<BackupTopic> topics =
+                found.index.getTopicsList().stream()
+                        .filter(topic ->
+                                TopicIdTranslator.toModel(topic.getTopicId()).equals(topicId)
+                                        || topic.getName().equals(TopicEntry.GROUPS))
+                        .toList();
+        long bytes =
+                PointCheck.Part.of(topics).stream()
+                        .flatMap(part -> part.stored().getLog().getPiecesList().stream())
+                        .mapToLong(BackupPiece::getBytes)
+                        .sum();
+        // A quiet tiered partition has thousands of small objects, which would take minutes.
+        return found.check.holes(
+                topics, part -> bytes <= MAX_DOWNLOADED_BYTES && !part.tier().hasRemoteRecords());
+    }
+}

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator.state;
+
+import io.taffrail.model.LogPosition;
+import java.util.Optional;
+
+/**
+ * Position of a group in a partition, as members and the coordinator exchange it.
+ *
+ * @param topic name of the topic, for people
+ * @param grant grant of the owner, or 0 from a program that is not a member
+ * @param verbatim position as a verbatim commit has sent it (G16)
+ */
+public record Progress(
+        String topic,
+        PartitionId partition,
+        long grant,
+        LogPosition position,
+        String metadata,
+        Optional<LogPosition> verbatim) {
+    public Progress(
+            String topic,
+            PartitionId partition,
+            long grant,
+            LogPosition position,
+            String metadata) {
+        this(topic, partition, grant, position, metadata, Optional.empty());
+    }
+
+    public Progress at(LogPosition other) {
+        return new Progress(topic, partition, grant, other, metadata, verbatim);
+    }
+
+    /**
+     * Returns a verbatim commit of this position, for which the group moves to {@code effective}.
+     */
+    public Progress keptVerbatim(LogPosition effective) {
+        return new Progress(topic, partition, grant, effective, metadata, Optional.of(position));
+    }
+}

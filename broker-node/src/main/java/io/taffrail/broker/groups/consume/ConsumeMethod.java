@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.groups.consume;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.taffrail.api.v1.ConsumeRequest;
+import io.taffrail.api.v1.ConsumeResponse;
+import io.taffrail.api.v1.GroupServiceGrpc;
+import io.taffrail.broker.transport.stream.StreamResponse;
+
+/** Definition of the method Consume, whose responses are sent like those of Fetch. */
+public final class ConsumeMethod {
+    private ConsumeMethod() {}
+
+    public static ServerMethodDefinition<ConsumeRequest, StreamResponse> definition(
+            ConsumeEnvironment environment) {
+        MethodDescriptor<ConsumeRequest, StreamResponse> method =
+                GroupServiceGrpc.getConsumeMethod().toBuilder(
+                                GroupServiceGrpc.getConsumeMethod().getRequestMarshaller(),
+                                environment
+                                        .fetch()
+                                        .marshaller(ConsumeResponse.getDefaultInstance()))
+                        .build();
+        return ServerMethodDefinition.create(
+                method, (call, headers) -> ConsumeStream.start(environment, call));
+    }
+}

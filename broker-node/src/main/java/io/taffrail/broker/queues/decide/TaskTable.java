@@ -1,0 +1,652 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.queues.decide.QueueRecord.Seen;
+import io.taffrail.broker.queues.decide.StoredTask.State;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Open tasks of a queue. Every change goes through this class, which keeps each task in the one
+ * list for the thing that it waits for ({@link TaskLists}).
+ */
+final class TaskTable {
+    /** Memory that the records of tasks behind their keys leave for all other records. */
+    private static final long SPARE_BYTES = 4 << 20;
+
+    private final QueueMemory.Accounts memory;
+    private final Workers workers;
+    private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
+    private final TaskLists lists = new TaskLists();
+    private final Endings endings;
+    private final Totals totals;
+    private final LetterLinks links;
+    private final Set<Lane> changed = new LinkedHashSet<>();
+    private QueueSettings settings;
+
+    private Controls controls;
+
+    private long wallMs;
+
+    TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
+        this.memory = memory;
+        this.workers = workers;
+        this.endings = new Endings(memory.endings());
+        this.settings = entry.settings();
+        this.totals = new Totals(entry, endings);
+        this.links = new LetterLinks(memory.links());
+        this.controls = entry.controls();
+        this.wallMs = wallMs;
+    }
+
+    QueueRecord.Entry entry() {
+        return totals.entryWith(settings, controls);
+    }
+
+    LetterLinks links() {
+        return links;
+    }
+
+    Totals totals() {
+        return totals;
+    }
+
+    Endings endings() {
+        return endings;
+    }
+
+    Controls controls() {
+        return controls;
+    }
+
+    void controls(Controls changed) {
+        controls = changed;
+    }
+
+    QueueSettings settings() {
+        return settings;
+    }
+
+    void settings(QueueSettings altered) {
+        if (altered.delayMs() != settings.delayMs()) {
+            lanes.values().forEach(Lane::forgetCensus);
+        }
+        settings = altered;
+    }
+
+    /** Moves to a time of the wall clock, and wakes the tasks that are due then (Q9). */
+    void at(long nowWallMs) {
+        boolean wasSetBack = nowWallMs < wallMs;
+        wallMs = nowWallMs;
+        if (wasSetBack) {
+            lists.limitPauses(wallMs);
+        }
+        lists.wake(wallMs);
+    }
+
+    long wallMs() {
+        return wallMs;
+    }
+
+    // Lanes
+
+    SortedMap<PartitionId, Lane> lanes() {
+        return lanes;
+    }
+
+    void add(Lane lane) {
+        lanes.put(lane.partition, lane);
+        memory.tasks().add(Lane.BYTES);
+        markChanged(lane);
+    }
+
+    /** Removes a lane without open tasks. */
+    void remove(Lane lane) {
+        lanes.remove(lane.partition);
+        changed.remove(lane);
+        memory.tasks().add(-Lane.BYTES);
+    }
+
+    /** Returns false for a lane that was removed. */
+    boolean has(Lane lane) {
+        return lanes.get(lane.partition) == lane;
+    }
+
+    /** Sets or ends the reservation of a lane. */
+    void reserve(Lane lane, Optional<Reservation> reservation) {
+        if (has(lane) && !lane.reservation().equals(reservation)) {
+            lane.reserve(reservation);
+            markChanged(lane);
+        }
+    }
+
+    void markChanged(Lane lane) {
+        changed.add(lane);
+    }
+
+    void see(Lane lane, Seen seen) {
+        lane.see(seen);
+        markChanged(lane);
+    }
+
+    List<Lane> takeChanged() {
+        List<Lane> taken = List.copyOf(changed);
+        changed.clear();
+        return taken;
+    }
+
+    /** Returns whether a lane may have one more open task (Q8). */
+    boolean hasPlace(Lane lane) {
+        return lane.takenPlaces() < settings.maxOpen()
+                && (lane.open.size() < Pages.TASKS || memory.tasks().hasRoomFor(Task.BYTES));
+    }
+
+    /**
+     * Returns whether a mark or a skip may be added. They leave a tenth of the memory to tasks,
+     * without which no mark could leave.
+     */
+    boolean hasRoomBesideTasks() {
+        return memory.tasks().mayGrowBy(0.1);
+    }
+
+    boolean hasRoomForSkips(int count) {
+        return hasRoomBesideTasks() && memory.tasks().hasRoomFor((long) count * Skips.BYTES);
+    }
+
+    /** Ends a task ahead of the cursor whose offset has got another record. */
+    void expireReplaced(Lane lane, long offset) {
+        if (!lane.skips.isEmpty()) {
+            expire(lane, offset, offset + 1);
+        }
+    }
+
+    // The beginning and the end of a task
+
+    /** Opens the task for the record at a lane's cursor, and moves the cursor past it (Q1). */
+    Task open(Lane lane, TaskRecord record) {
+        long keyHash = settings.ordered() ? record.keyHash() : 0;
+        State state = record.defect().isPresent() ? State.DYING : State.WAITING;
+        long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
+        expireReplaced(lane, record.offset());
+        totals.countCompacted(lane, record.offset());
+        Task task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
+        record.defect().ifPresent(why -> explain(task, why));
+        task.scheduledMs =
+                record.dueMs() > record.appendTimeMs() + lane.delayMs(settings)
+                        ? record.dueMs()
+                        : 0;
+
+        if (dueMs == 0 && (task.before == null || hasSpareRoomFor(record))) {
+            keep(task, record);
+        }
+        list(task);
+        return task;
+    }
+
+    /** Does the same for a reserved record that has not been read (Q17). */
+    Task openUnread(Lane lane) {
+        LogPosition cursor = lane.cursor().position();
+        Task task =
+                addNew(
+                        lane,
+                        cursor.offset(),
+                        cursor.leaderEpoch().orElseThrow(),
+                        0,
+                        State.WAITING,
+                        0);
+        list(task);
+        return task;
+    }
+
+    /** Opens a task for a record that is not at the cursor: a scheduled one, or one with a skip. */
+    void openAside(Lane lane, StoredTask stored) {
+        Task task = new Task(lane, stored);
+        lane.pages.add(task);
+        markChanged(lane);
+        link(task);
+        list(task);
+    }
+
+    /** Adds a task that has had no attempt, and moves the cursor past it. */
+    private Task addNew(Lane lane, long offset, int epoch, long keyHash, State state, long dueMs) {
+        Task task =
+                new Task(
+                        lane,
+                        new StoredTask(
+                                offset,
+                                epoch,
+                                keyHash,
+                                state,
+                                0,
+                                0,
+                                dueMs,
+                                0,
+                                Optional.empty(),
+                                Grant.NONE));
+        lane.pages.add(task);
+        lane.advance(new LogPosition(offset + 1, OptionalInt.of(epoch)));
+        markChanged(lane);
+        link(task);
+        return task;
+    }
+
+    /** Takes a task from the log. Those of a lane must come in the order of their offsets. */
+    void restore(Lane lane, int page, StoredTask stored, long nowMs) {
+        Task task = new Task(lane, stored);
+        task.isPostponed |= task.pauseMs > settings.maxBackoffMs(); // no failure waits so long
+        lane.pages.addTo(page, task);
+        if (task.state == State.DYING) {
+            explain(task, "unknown, because the queue's coordinator has changed");
+        }
+        if (task.state == State.LAPSED && task.attempts > task.losses) {
+            // An attempt may still run. Its worker needs time to connect and to say so (Q14).
+            task.dueMs = Math.max(task.dueMs, wallMs + Workers.SEARCH_MS);
+            task.pauseMs =
+                    task.pauseMs == 0
+                            ? task.dueMs - wallMs
+                            : Math.max(task.pauseMs, Workers.SEARCH_MS);
+        }
+        link(task);
+        if (task.state == State.HELD) {
+            attach(task, workers.missing(task.holder.orElseThrow(), nowMs), nowMs);
+        }
+        list(task);
+        lists.limitPause(task, wallMs);
+        if (task.state == State.HELD && task.before != null) {
+            release(task); // the log has only a part of the write, so the task was never sent (Q7)
+        }
+    }
+
+    private void link(Task task) {
+        Lane lane = task.lane;
+        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : Task.BYTES);
+        lane.open.put(task.offset, task);
+        task.before = task.keyHash == 0 ? null : lane.lastOfKey.put(task.keyHash, task);
+        if (task.before != null) {
+            task.before.after = task;
+        }
+    }
+
+    /** Removes a task whose work is done. */
+    void succeed(Task task) {
+        endings.put(task.lane.partition, task.offset, Job.State.DONE);
+        finish(task);
+    }
+
+    /** Removes a task, and frees its key. */
+    private void finish(Task task) {
+        Lane lane = task.lane;
+        detach(task);
+        explain(task, "");
+        lane.open.remove(task.offset);
+        lane.pages.remove(task);
+        markChanged(lane);
+        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : -Task.BYTES);
+        if (task.before != null) {
+            task.before.after = task.after;
+        }
+        if (task.after != null) {
+            task.after.before = task.before;
+            list(task.after);
+        } else if (task.keyHash != 0) {
+            lane.lastOfKey.compute(task.keyHash, (key, last) -> task.before);
+        }
+    }
+
+    /** Removes tasks, and notifies the workers that hold one. */
+    void drop(Collection<Task> tasks) {
+        for (Task task : List.copyOf(tasks)) {
+            if (task.state == State.HELD) {
+                workers.announceLoss(task);
+            }
+            finish(task);
+        }
+    }
+
+    /**
+     * Removes the tasks and scheduled jobs between two offsets, whose records are gone, and counts
+     * them (Q12).
+     */
+    void expire(Lane lane, long from, long until) {
+        expire(lane.open.subMap(from, until).values());
+        expireScheduled(lane, from, until);
+    }
+
+    void expireScheduled(Lane lane, long from, long until) {
+        lane.schedule.offsets(from, until).forEach(offset -> noteDropped(lane, offset));
+        totals.countExpired(lane.schedule.remove(from, until));
+        markChanged(lane);
+    }
+
+    /**
+     * Removes a lane's tasks and scheduled jobs from an offset on. Those ahead of its cursor are
+     * unread again.
+     */
+    void dropFrom(Lane lane, long offset) {
+        lane.open.tailMap(offset).keySet().forEach(lane.skips::revoke);
+        drop(lane.open.tailMap(offset).values());
+        lane.schedule.remove(offset, Long.MAX_VALUE);
+    }
+
+    /** Removes tasks whose records are gone, and counts them (Q12). */
+    void expire(Collection<Task> tasks) {
+        totals.countExpired(tasks.size());
+        tasks.forEach(task -> noteDropped(task.lane, task.offset));
+        drop(tasks);
+    }
+
+    private void noteDropped(Lane lane, long offset) {
+        endings.put(
+                lane.partition,
+                offset,
+                lane.isOfDeadTopic() ? Job.State.UNKNOWN : Job.State.DROPPED);
+    }
+
+    /** Makes the endings true for the case that a skip undoes the replay. */
+    void beforeReplay(Lane lane) {
+        noteUnfinished(lane, lane.replayedBelow, Long.MAX_VALUE);
+        lane.replayedBelow = Math.max(lane.replayedBelow, lane.offset());
+    }
+
+    private void noteUnfinished(Lane lane, long from, long until) {
+        if (from < until) {
+            lane.open.subMap(from, until).keySet().forEach(offset -> noteDropped(lane, offset));
+            lane.schedule.offsets(from, until).forEach(offset -> noteDropped(lane, offset));
+        }
+    }
+
+    /** Notes the endings of the unfinished jobs that a reset is about to drop (Q25). */
+    void beforeReset(Lane lane, LogPosition target) {
+        long until = target.offset();
+        if (lane.isOfDeadTopic()) {
+            if (lane.unfinishedOffset() < until) {
+                endings.forgetBelow(lane.partition, until);
+            }
+            return;
+        }
+        if (!lane.isKnownToContinueTo(target)) {
+            // Even finished offsets may have other records by now (Q12).
+            endings.forgetBelow(lane.partition, Math.min(lane.offset(), until));
+            lane.replayedBelow = 0;
+        }
+        long noted = lane.replayedBelow;
+        endings.putAll(
+                lane.partition,
+                Math.max(lane.offset(), noted),
+                until,
+                Job.State.DROPPED,
+                lane.skips::has);
+        noteUnfinished(lane, noted, until);
+    }
+
+    // Attempts
+
+    /** Returns the next task whose record is in memory, or null. A worker gets one suspect (Q6). */
+    Task nextFor(Worker worker) {
+        return lists.nextReady(worker.suspects == 0);
+    }
+
+    /** Returns the number of tasks that any worker could get now. */
+    int readyCount() {
+        return lists.readyCount();
+    }
+
+    boolean isReady(Task task) {
+        return lists.isReady(task);
+    }
+
+    int readySuspectCount() {
+        return lists.readySuspectCount();
+    }
+
+    /** Begins an attempt (Q2). */
+    void hold(Task task, Worker worker, Grant grant, long nowMs) {
+        detach(task);
+        task.state = State.HELD;
+        task.attempts++;
+        task.dueMs = 0;
+        task.holder = worker.holder;
+        task.lane.onHeld(grant);
+        renew(task, grant);
+        attach(task, worker, nowMs);
+        store(task);
+    }
+
+    private static void renew(Task task, Grant grant) {
+        task.firstGrant = task.grant.equals(Grant.NONE) ? grant : task.firstGrant;
+        task.grant = grant;
+    }
+
+    /** Lets a held task count as done when its attempt ends, in whichever way. */
+    void endWithAttempt(Task task) {
+        task.hasSucceeded = true;
+    }
+
+    private void attach(Task task, Worker worker, long nowMs) {
+        task.holder = worker.holder;
+        task.heldSinceMs = nowMs;
+        worker.held.put(task.grant, task);
+        worker.suspects += task.isSuspect() ? 1 : 0;
+    }
+
+    /** Takes a task out of its list and from its worker, and drops its record. */
+    private void detach(Task task) {
+        TaskLists.remove(task);
+        keep(task, null);
+        task.inTransit = false;
+        task.isWithheld = false;
+        if (task.state == State.HELD) {
+            Worker worker = workers.holderOf(task);
+            worker.held.remove(task.grant);
+            worker.suspects -= task.isSuspect() ? 1 : 0;
+        }
+    }
+
+    /** Ends an attempt that has failed. The next one waits for {@code delayMs}, or the back-off. */
+    void retry(Task task, String error, OptionalLong delayMs) {
+        detach(task);
+        if (workers.holderOf(task).stopped) {
+            task.losses++; // it may be what ends the worker, as with a failed output (Q6)
+        }
+        afterFailure(task, State.WAITING, error, delayMs);
+    }
+
+    /** Ends an attempt that has taken too long (Q3). */
+    void timeOut(Task task) {
+        workers.announceLoss(task);
+        detach(task);
+        afterFailure(
+                task,
+                State.LAPSED,
+                "the worker did not answer within the queue's timeout",
+                OptionalLong.empty());
+    }
+
+    /** Ends an attempt whose worker has disappeared. Only a suspect waits for the back-off (Q6). */
+    void orphan(Task task) {
+        detach(task);
+        task.losses++;
+        afterFailure(
+                task,
+                State.LAPSED,
+                "the worker disappeared",
+                task.isSuspect() ? OptionalLong.empty() : OptionalLong.of(0));
+    }
+
+    /** Counts an attempt that cannot be delivered. */
+    void refuse(Task task, Grant grant, String error) {
+        detach(task);
+        task.attempts++;
+        renew(task, grant);
+        afterFailure(task, State.LAPSED, error, OptionalLong.empty());
+    }
+
+    /** Lets a task wait for its lost attempts, until {@link #admit} or {@link #refuse} (Q14). */
+    void withhold(Task task, long nowMs) {
+        detach(task);
+        task.state = State.LAPSED; // so that a new coordinator waits too
+        task.isWithheld = true;
+        task.heldSinceMs = nowMs;
+        store(task);
+    }
+
+    List<Task> withheld() {
+        return lists.withheld();
+    }
+
+    /** Lets a withheld task wait for a worker again. */
+    void admit(Task task) {
+        detach(task);
+        list(task);
+    }
+
+    private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
+        task.isPostponed = false;
+        if (settings.allowsMoreThan(task.attempts)) {
+            task.state = state;
+            explainIfRoom(task, error);
+            pause(task, delayMs);
+            store(task);
+        } else {
+            die(task, error);
+        }
+    }
+
+    private void pause(Task task, OptionalLong delayMs) {
+        task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
+        task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
+    }
+
+    /** Makes a delayed task due now. */
+    void hasten(Task task) {
+        detach(task);
+        task.dueMs = 0;
+        task.scheduledMs = Math.min(task.scheduledMs, wallMs);
+        store(task);
+    }
+
+    /** Ends an attempt that does not count. */
+    void release(Task task) {
+        postpone(task, task.error, OptionalLong.of(0));
+    }
+
+    /** Does the same, and lets the next attempt wait for {@code delayMs}, or the back-off. */
+    void postpone(Task task, String cause, OptionalLong delayMs) {
+        detach(task);
+        explainIfRoom(task, cause);
+        task.state = State.WAITING;
+        task.isPostponed = true;
+        pause(task, delayMs);
+        task.attempts--;
+        store(task);
+    }
+
+    private void store(Task task) {
+        if (task.hasSucceeded) {
+            succeed(task);
+            return;
+        }
+        task.lane.pages.markChanged(task.page);
+        markChanged(task.lane);
+        list(task);
+    }
+
+    // Dead letters (Q10)
+
+    void reject(Task task, String error) {
+        detach(task);
+        die(task, error);
+    }
+
+    private void die(Task task, String error) {
+        task.state = State.DYING;
+        task.dueMs = 0;
+        explain(task, error);
+        store(task);
+    }
+
+    private void explainIfRoom(Task task, String error) {
+        explain(task, memory.tasks().mayGrowBy(1) ? error : ""); // Q24
+    }
+
+    private void explain(Task task, String error) {
+        memory.tasks().add(2L * (error.length() - task.error.length()));
+        task.error = error;
+    }
+
+    /**
+     * Returns dead letters whose records are in memory, up to {@code maxBytes} but at least one.
+     */
+    List<DeadLetter> takeDeadLetters(long maxBytes) {
+        List<DeadLetter> letters = new ArrayList<>();
+        for (long bytes = 0; bytes < maxBytes && lists.hasDeadLetter(); ) {
+            Task task = lists.nextDeadLetter();
+            letters.add(new DeadLetter(task.id(), task.record, task.attempts, task.error));
+            bytes += task.record.heapBytes();
+            detach(task);
+            task.inTransit = true;
+        }
+        return letters;
+    }
+
+    void onBuried(Task task) {
+        totals.countDead();
+        endings.put(task.lane.partition, task.offset, Job.State.UNKNOWN);
+        finish(task);
+    }
+
+    void buryAgain(Task task, long pauseMs) {
+        detach(task);
+        pause(task, OptionalLong.of(pauseMs));
+        list(task);
+    }
+
+    // Records
+
+    /** Sets whether the record of a held task must be read, to send it again (Q4). */
+    void resend(Task task, boolean wanted) {
+        task.inTransit = wanted;
+        if (!wanted) {
+            keep(task, null);
+        }
+        list(task);
+    }
+
+    /** Gives a task its record, or with null takes it away. */
+    void load(Task task, TaskRecord record) {
+        keep(task, record);
+        list(task);
+    }
+
+    /** Returns whether a record may stay in memory although its task waits for its key. */
+    boolean hasSpareRoomFor(TaskRecord record) {
+        return memory.records().hasRoomFor(record.heapBytes() + SPARE_BYTES);
+    }
+
+    /** Drops the records of all tasks. */
+    void unloadAll() {
+        lanes.values().forEach(lane -> lane.open.values().forEach(task -> load(task, null)));
+    }
+
+    private void keep(Task task, TaskRecord record) {
+        memory.records()
+                .add(
+                        (record == null ? 0 : record.heapBytes())
+                                - (task.record == null ? 0 : task.record.heapBytes()));
+        task.record = record;
+    }
+
+    private void list(Task task) {
+        lists.place(task, wallMs);
+    }
+}

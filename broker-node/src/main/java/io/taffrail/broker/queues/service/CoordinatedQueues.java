@@ -1,0 +1,444 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.LeaveQueue;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.broker.TimeLimit;
+import io.taffrail.broker.coordinator.CoordinatorLoop;
+import io.taffrail.broker.coordinator.QueueCoordinator;
+import io.taffrail.broker.coordinator.state.Hold;
+import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.queues.decide.DeadLetter;
+import io.taffrail.broker.queues.decide.Delivery;
+import io.taffrail.broker.queues.decide.FormerQueue;
+import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.queues.decide.Holder;
+import io.taffrail.broker.queues.decide.Poll;
+import io.taffrail.broker.queues.decide.QueueRecord;
+import io.taffrail.broker.queues.decide.QueueSettings;
+import io.taffrail.broker.queues.decide.QueueTable;
+import io.taffrail.broker.queues.decide.Queues;
+import io.taffrail.broker.queues.decide.TaskQueue;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.TopicId;
+import io.taffrail.model.cluster.MetadataImage;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/**
+ * Queues of one coordinator. Events change their state at once. Each turn then deals out tasks,
+ * begins reads, and passes all changes to {@link QueueRounds}.
+ */
+final class CoordinatedQueues implements QueueCoordinator {
+    private final CoordinatorLoop loop;
+    private final QueueEnvironment environment;
+    private final QueueRounds rounds;
+    private final Queues queues;
+    private final QueueReads reads;
+    private final QueueSurvey survey;
+    private final WaitingPolls polls = new WaitingPolls();
+
+    /** Queues that have had an event since their last turn. */
+    private final Set<String> touched = new LinkedHashSet<>();
+
+    private long unsentBytes;
+
+    CoordinatedQueues(
+            CoordinatorLoop loop, QueueTable table, Grant lastGrant, QueueEnvironment environment) {
+        this.loop = loop;
+        this.environment = environment;
+        this.rounds = new QueueRounds(loop, environment.timer());
+        this.queues = Queues.begin(table, lastGrant, environment.memory(), now());
+        this.reads =
+                new QueueReads(
+                        loop,
+                        environment,
+                        (name, queue, read, result) ->
+                                ifPresent(name, queue, () -> queue.onRead(read, result, now())));
+        this.survey = new QueueSurvey(loop, environment, queues, rounds);
+        follow(environment.cluster().image(), false);
+    }
+
+    private Moment now() {
+        return new Moment(rounds.ms(), environment.clock().wallMs(), OptionalLong.empty());
+    }
+
+    // Requests
+
+    @Override
+    public CompletableFuture<QueueResponse> answer(
+            QueueRequest request, Predicate<String> isGroup) {
+        return Failures.unlessRefused(() -> dispatch(request, isGroup));
+    }
+
+    private CompletableFuture<QueueResponse> dispatch(
+            QueueRequest request, Predicate<String> isGroup) throws RefusedException {
+        String name = request.getQueue();
+        return switch (request.getRequestCase()) {
+            case POLL -> poll(name, request.getPoll().getTopic(), WorkTranslator.toPoll(request));
+            case LEAVE ->
+                    leave(
+                            name,
+                            WorkTranslator.holder(request, request.getLeave().getResume()),
+                            request.getLeave());
+            case SETTLE -> settle(name, Settlement.of(request));
+            case SETTINGS -> change(name, () -> settingsOf(name));
+            case DESCRIBE -> surveyed().thenApply(all -> QueueListings.describe(all, name));
+            case LIST -> surveyed().thenApply(all -> QueueListings.list(all, request));
+            case PUT ->
+                    QueueChanges.awaitTopics(request, environment.cluster())
+                            .thenCompose(known -> operate(request, isGroup));
+            case RESET, REDRIVE ->
+                    QueueChanges.awaitTopics(request, environment.cluster())
+                            .thenCompose(known -> counted())
+                            .thenCompose(counted -> operate(request, isGroup));
+            case DELETE, CONTROL -> operate(request, isGroup);
+            case SCAN, JOBS ->
+                    change(name, () -> JobAnswers.answer(find(name).jobs(now()), request));
+            case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
+            case REQUEST_NOT_SET ->
+                    throw RefusedException.invalidArgument(
+                            "request", "this broker does not know the request");
+        };
+    }
+
+    private QueueResponse useOf(String deadTopic) {
+        Optional<String> topic =
+                queues.all().values().stream()
+                        .map(TaskQueue::settings)
+                        .filter(settings -> settings.deadTopic().equals(deadTopic))
+                        .map(QueueSettings::topic)
+                        .findFirst();
+        return QueueResponse.newBuilder()
+                .setIsUsed(topic.isPresent())
+                .setTopicOfUser(topic.orElse(""))
+                .build();
+    }
+
+    private QueueResponse settingsOf(String name) throws RefusedException {
+        return QueueResponse.newBuilder()
+                .setSettings(QueueRules.toProto(find(name).settings()))
+                .build();
+    }
+
+    /** Work on the coordinators' thread, which completes the answer sooner or later. */
+    private interface Handler<T> {
+        void handle(CompletableFuture<T> answer) throws RefusedException;
+    }
+
+    private <T> CompletableFuture<T> onThread(Handler<T> handler) {
+        CompletableFuture<T> answer = new CompletableFuture<>();
+        loop.run(() -> {
+            if (loop.ended().isPresent()) {
+                fail(answer, loop.ended().get());
+                return;
+            }
+            try {
+                handler.handle(answer);
+            } catch (RefusedException e) {
+                // after the commit, because the refusal rests on the state
+                rounds.afterCommit(() -> fail(answer, e.failure()), why -> fail(answer, why));
+            } catch (RuntimeException e) {
+                fail(
+                        answer,
+                        LogFailure.of(LogError.RECONNECT, "the queue's coordinator starts again"));
+                throw e;
+            }
+        });
+        return answer;
+    }
+
+    private static void fail(CompletableFuture<?> answer, LogFailure why) {
+        answer.completeExceptionally(StatusTranslator.toException(why));
+    }
+
+    /** Change of the state, with its answer. */
+    private interface Change {
+        QueueResponse apply() throws RefusedException;
+    }
+
+    private CompletableFuture<QueueResponse> change(String name, Change change) {
+        return onThread(answer -> {
+            QueueResponse response = change.apply();
+            touch(name);
+            rounds.afterCommit(() -> answer.complete(response), why -> fail(answer, why));
+        });
+    }
+
+    private CompletableFuture<QueueResponse> operate(
+            QueueRequest request, Predicate<String> isGroup) {
+        return change(
+                request.getQueue(),
+                () -> {
+                    int level = environment.cluster().image().featureLevel();
+                    QueueResponse response =
+                            QueueChanges.apply(queues, request, isGroup, level, now());
+                    queues.find(request.getQueue())
+                            .ifPresentOrElse(
+                                    queue -> follow(queue, environment.cluster().image(), false),
+                                    () -> reads.forget(request.getQueue()));
+                    return response;
+                });
+    }
+
+    private CompletableFuture<SortedMap<String, DescribeQueueResponse>> surveyed() {
+        return onThread(survey::next);
+    }
+
+    /**
+     * Waits briefly for a survey, so that an answer counts records and not offsets (Q15). Never
+     * fails.
+     */
+    private CompletableFuture<Boolean> counted() {
+        return new TimeLimit(environment.timer(), Duration.ofSeconds(2))
+                .orElse(surveyed().handle((all, thrown) -> thrown == null), false);
+    }
+
+    private TaskQueue find(String name) throws RefusedException {
+        return QueueChanges.find(queues, name);
+    }
+
+    private CompletableFuture<QueueResponse> poll(String name, String topic, Poll poll) {
+        return onThread(answer -> {
+            TaskQueue queue = find(name);
+            if (!queue.settings().topic().equals(topic)) {
+                throw new RefusedException(
+                        LogFailure.of(
+                                LogError.UNKNOWN_GROUP,
+                                "queue %s was deleted, and created again for another topic"
+                                        .formatted(name)));
+            }
+            QueueChanges.require(queue.poll(poll, now()));
+            polls.add(name, poll, answer);
+            touch(name);
+        });
+    }
+
+    private CompletableFuture<QueueResponse> leave(String name, Holder holder, LeaveQueue leave) {
+        return change(
+                name,
+                () -> {
+                    find(name).leave(holder, leave.getStream(), leave.getMayRun(), now());
+                    polls.end(name, holder, leave.getStream());
+                    return QueueResponse.getDefaultInstance();
+                });
+    }
+
+    private CompletableFuture<QueueResponse> settle(String name, Settlement settlement) {
+        return change(
+                name,
+                () ->
+                        QueueResponse.newBuilder()
+                                .setSettle(settlement.applyTo(find(name), now()))
+                                .build());
+    }
+
+    @Override
+    public CompletableFuture<Boolean> restore(
+            FormerQueue former, String topic, TopicId topicId, Predicate<String> isGroup) {
+        return onThread(answer -> {
+            QueueChanges.require(queues.refusalOfRestore(former));
+            boolean isRestored =
+                    !isGroup.test(former.name()) && queues.restore(former, topic, topicId, now());
+            touch(former.name());
+            rounds.afterCommit(() -> answer.complete(isRestored), why -> fail(answer, why));
+        });
+    }
+
+    // Other events
+
+    @Override
+    public boolean has(String queue) {
+        return queues.find(queue).isPresent();
+    }
+
+    @Override
+    public Optional<Hold> holdOn(
+            String topic, PartitionId partition, NavigableMap<Integer, Long> epochStarts) {
+        return queues.holdOn(topic, partition, epochStarts);
+    }
+
+    @Override
+    public void tick() {
+        rounds.tick();
+        Moment now = now();
+        queues.all()
+                .forEach((name, queue) -> {
+                    queue.tick(now);
+                    touch(name);
+                });
+        survey.tick();
+    }
+
+    @Override
+    public void follow(MetadataImage image, boolean confirmed) {
+        queues.all().values().forEach(queue -> follow(queue, image, confirmed));
+        reads.follow(image);
+        if (confirmed) {
+            queues.forgetLetters(partition -> isDeleted(image, partition));
+        }
+    }
+
+    private static boolean isDeleted(MetadataImage confirmed, PartitionId partition) {
+        return confirmed.topic(partition.topicId()).isEmpty()
+                && !confirmed.tiers().backups().awaits(partition.topicId());
+    }
+
+    private void follow(TaskQueue queue, MetadataImage image, boolean confirmed) {
+        QueueSettings settings = queue.settings();
+        queue.follow(
+                QueueTopics.partitions(image, settings.topic()),
+                QueueTopics.partitions(image, settings.deadTopic()),
+                partition -> confirmed && isDeleted(image, partition));
+        queue.onPolicy(
+                image.topic(settings.topic())
+                        .filter(topic -> QueueTopics.isCompacted(topic, environment.defaults()))
+                        .isPresent());
+    }
+
+    /** Passes the result of earlier work to its queue, unless that has been deleted since. */
+    private void ifPresent(String name, TaskQueue queue, Runnable event) {
+        if (queues.find(name).equals(Optional.of(queue))) {
+            event.run();
+            touch(name);
+        }
+    }
+
+    private void touch(String name) {
+        touched.add(name);
+        loop.turnSoon();
+    }
+
+    // Turns
+
+    @Override
+    public boolean decideNext() {
+        if (rounds.hasUnwritten()) {
+            return rounds.writeNext();
+        }
+        if (touched.isEmpty() && !rounds.isWanted()) {
+            return false;
+        }
+        Moment now = now();
+        touched.removeIf(
+                name -> queues.find(name).map(queue -> proceed(name, queue, now)).orElse(true));
+        if (!rounds.mayBegin()) {
+            return false;
+        }
+        List<QueueRecord> records = queues.takeRecords();
+        if (!records.isEmpty()) {
+            Grant last = queues.lastGrant();
+            rounds.afterCommit(() -> queues.onCommitted(last), why -> {});
+        }
+        rounds.begin(QueueRecords.batches(records, now.wallMs()));
+        return true;
+    }
+
+    /**
+     * Gives a queue its turn. Returns false if it needs another before the next round. A backlog is
+     * dealt only then, because its deliveries wait for that round anyway, and so become fewer and
+     * larger.
+     */
+    private boolean proceed(String name, TaskQueue queue, Moment now) {
+        boolean deals = !(rounds.isInProgress() && queue.hasBacklog());
+        if (deals) {
+            queue.deal(now).forEach(delivery -> deliver(name, delivery));
+        }
+        List<DeadLetter> letters = queue.takeDeadLetters();
+        if (!letters.isEmpty()) {
+            rounds.afterCommit(
+                    () -> bury(name, queue, letters),
+                    why -> ifPresent(name, queue, () -> onUnburied(queue, letters, why)));
+        }
+        if (unsentBytes == 0 || environment.transit().hasRoomForDeliveries()) {
+            queue.takeReads(now, environment.transit().spareTaskReads())
+                    .forEach(read -> reads.begin(name, queue, read));
+        }
+        return deals;
+    }
+
+    private void deliver(String name, Delivery delivery) {
+        CompletableFuture<QueueResponse> answer = polls.take(name, delivery.poll());
+        environment.reports().onDelivery(delivery);
+        if (!delivery.tasks().isEmpty()) {
+            rounds.onTasksDealt();
+        }
+        if (delivery.isReserved()) {
+            answer.complete(WorkTranslator.toProto(name, delivery));
+            return;
+        }
+        long bytes =
+                delivery.tasks().stream()
+                        .mapToLong(task -> task.record().content().heapBytes())
+                        .sum();
+        countUnsent(bytes);
+        rounds.afterCommit(
+                () -> {
+                    countUnsent(-bytes);
+                    answer.complete(WorkTranslator.toProto(name, delivery));
+                },
+                why -> {
+                    countUnsent(-bytes);
+                    fail(answer, why);
+                });
+    }
+
+    private void countUnsent(long bytes) {
+        unsentBytes += bytes;
+        environment.transit().addUnsent(bytes);
+    }
+
+    private void bury(String name, TaskQueue queue, List<DeadLetter> letters) {
+        Consumer<List<DeadLetters.Result>> onResults =
+                results -> ifPresent(name, queue, () -> onBurial(queue, results));
+        var _ =
+                environment
+                        .deadLetters()
+                        .store(name, queue.settings(), letters)
+                        .thenAccept(results -> loop.run(() -> onResults.accept(results)));
+    }
+
+    private static void onBurial(TaskQueue queue, List<DeadLetters.Result> results) {
+        for (DeadLetters.Result result : results) {
+            result.failure()
+                    .ifPresentOrElse(
+                            why -> queue.onUnburied(result.id(), why),
+                            () -> queue.onBuried(result.id(), result.offset()));
+        }
+    }
+
+    private static void onUnburied(TaskQueue queue, List<DeadLetter> letters, LogFailure why) {
+        letters.forEach(letter -> queue.onUnburied(letter.id(), why));
+    }
+
+    // The end
+
+    @Override
+    public long lastGrant() {
+        return queues.lastGrant().number();
+    }
+
+    @Override
+    public void onEnd(LogFailure why) {
+        queues.close();
+        rounds.refuse(why);
+        polls.endAll(why);
+        reads.close();
+        survey.end(why);
+    }
+}

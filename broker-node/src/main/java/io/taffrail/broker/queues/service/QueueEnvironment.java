@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.taffrail.broker.coordinator.LeaderQueries;
+import io.taffrail.broker.queues.decide.QueueMemory;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.model.Clock;
+import io.taffrail.model.config.TopicDefaults;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * What the coordinators of queues on one broker share.
+ *
+ * @param memory belongs to the coordinators' thread, like {@code transit}
+ * @param leaders finds the ends of the committed records
+ */
+record QueueEnvironment(
+        ClusterView cluster,
+        TopicDefaults defaults,
+        QueueMemory memory,
+        Transit transit,
+        TaskReader reader,
+        DeadLetters deadLetters,
+        LeaderQueries leaders,
+        QueueReports reports,
+        ScheduledExecutorService timer,
+        Clock clock) {}

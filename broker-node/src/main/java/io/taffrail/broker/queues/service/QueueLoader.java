@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import com.google.protobuf.ByteString;
+import io.taffrail.broker.coordinator.CoordinatorLoop;
+import io.taffrail.broker.coordinator.QueueCoordinator;
+import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.queues.decide.QueueTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Reader of the queues in one log. It parses only the last value of each key, because pages are
+ * rewritten often.
+ */
+final class QueueLoader implements QueueCoordinator.Loader {
+    private final QueueEnvironment environment;
+    private final Map<ByteString, ByteString> last = new HashMap<>();
+    private final QueueTable table = new QueueTable();
+
+    QueueLoader(QueueEnvironment environment) {
+        this.environment = environment;
+    }
+
+    @Override
+    public void add(ByteBuffer key, Optional<ByteBuffer> value) {
+        last.compute(
+                ByteString.copyFrom(key.duplicate()),
+                (same, before) ->
+                        value.map(bytes -> ByteString.copyFrom(bytes.duplicate())).orElse(null));
+    }
+
+    @Override
+    public void complete() throws IOException {
+        for (Map.Entry<ByteString, ByteString> record : last.entrySet()) {
+            QueueRecords.read(record.getKey(), record.getValue()).ifPresent(table::apply);
+        }
+        last.clear();
+    }
+
+    @Override
+    public QueueTable table() {
+        return table;
+    }
+
+    @Override
+    public QueueCoordinator begin(CoordinatorLoop loop, long lastGrant) {
+        return new CoordinatedQueues(
+                loop, table, new Grant(loop.leaderEpoch(), lastGrant), environment);
+    }
+}

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerMethodDefinition;
+import io.taffrail.api.AccessTranslator;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.api.internal.v1.RedriveRange;
+import io.taffrail.api.v1.Anchor;
+import io.taffrail.api.v1.ControlQueueRequest;
+import io.taffrail.api.v1.ControlQueueResponse;
+import io.taffrail.api.v1.DeleteQueueRequest;
+import io.taffrail.api.v1.DeleteQueueResponse;
+import io.taffrail.api.v1.DescribeQueueRequest;
+import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.api.v1.ListQueuesRequest;
+import io.taffrail.api.v1.ListQueuesResponse;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.QueueSettings;
+import io.taffrail.api.v1.RedriveRequest;
+import io.taffrail.api.v1.RedriveResponse;
+import io.taffrail.api.v1.ResetQueueRequest;
+import io.taffrail.api.v1.ResetQueueResponse;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.broker.transport.connection.MethodDefinitions;
+import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.ResourceKind;
+import io.taffrail.model.cluster.TopicImage;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Methods of QueueService, except Work. They do not block. */
+final class QueueMethods {
+    private final QueueRouter router;
+    private final TopicPositions topics;
+    private final QueuePuts puts;
+    private final JobCalls jobs;
+
+    /** Handler that may refuse its request at once. */
+    private interface Handler<Q, R> {
+        CompletableFuture<R> handle(Q request) throws RefusedException;
+    }
+
+    QueueMethods(QueueRouter router, TopicPositions topics, QueuePuts puts, JobCalls jobs) {
+        this.jobs = jobs;
+        this.router = router;
+        this.topics = topics;
+        this.puts = puts;
+    }
+
+    List<ServerMethodDefinition<?, ?>> definitions() {
+        return List.of(
+                unary(QueueServiceGrpc.getSettleMethod(), this::settle),
+                unary(QueueServiceGrpc.getPutQueueMethod(), puts::put),
+                unary(QueueServiceGrpc.getListQueuesMethod(), this::list),
+                unary(QueueServiceGrpc.getDescribeQueueMethod(), this::describe),
+                unary(QueueServiceGrpc.getRedriveMethod(), this::redrive),
+                unary(QueueServiceGrpc.getListTasksMethod(), jobs::list),
+                unary(QueueServiceGrpc.getChangeTasksMethod(), jobs::change),
+                unary(QueueServiceGrpc.getControlQueueMethod(), this::control),
+                unary(QueueServiceGrpc.getResetQueueMethod(), this::reset),
+                unary(QueueServiceGrpc.getDeleteQueueMethod(), this::delete));
+    }
+
+    private static <Q, R> ServerMethodDefinition<?, ?> unary(
+            MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
+        return MethodDefinitions.unary(
+                method, request -> Failures.unlessRefused(() -> handler.handle(request)));
+    }
+
+    private static QueueRequest.Builder about(String queue) throws RefusedException {
+        QueueRules.checkName(queue);
+        return QueueRequest.newBuilder().setQueue(queue);
+    }
+
+    private CompletableFuture<SettleResponse> settle(SettleRequest request)
+            throws RefusedException {
+        QueueRules.check(request);
+        return router.askPatiently(
+                        QueueRequest.newBuilder()
+                                .setQueue(request.getQueue())
+                                .setSettle(request)
+                                .setPrincipal(CallRights.current().principal().orElse(""))
+                                .build())
+                .thenApply(QueueResponse::getSettle);
+    }
+
+    private CompletableFuture<ListQueuesResponse> list(ListQueuesRequest request) {
+        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        return router.askAll(
+                        QueueRequest.newBuilder()
+                                .setList(request)
+                                .addAllVisible(
+                                        CallRights.current().visible(ResourceKind.GROUP).stream()
+                                                .map(AccessTranslator::toProto)
+                                                .toList())
+                                .build())
+                .thenApply(answers -> QueueListings.merge(answers, page));
+    }
+
+    private CompletableFuture<DescribeQueueResponse> describe(DescribeQueueRequest request)
+            throws RefusedException {
+        return router.askPatiently(about(request.getQueue()).setDescribe(true).build())
+                .thenApply(QueueResponse::getDescribe);
+    }
+
+    private CompletableFuture<RedriveResponse> redrive(RedriveRequest request)
+            throws RefusedException {
+        QueueRequest.Builder question =
+                about(request.getQueue()).setValidateOnly(request.getValidateOnly());
+        return topicOf(request.getQueue(), QueueSettings::getDeadTopic)
+                .thenCompose(dead ->
+                        topics.find(dead, at(Anchor.ANCHOR_EARLIEST))
+                                .thenCombine(
+                                        topics.find(dead, at(Anchor.ANCHOR_LATEST)),
+                                        (starts, ends) ->
+                                                RedriveRange.newBuilder()
+                                                        .setStarts(starts)
+                                                        .setEnds(ends)))
+                .thenCompose(range -> router.ask(question.setRedrive(range).build()))
+                .thenApply(QueueResponse::getRedrive);
+    }
+
+    private CompletableFuture<ControlQueueResponse> control(ControlQueueRequest request)
+            throws RefusedException {
+        QueueRules.check(request);
+        return router.askPatiently(about(request.getQueue()).setControl(request).build())
+                .thenApply(QueueResponse::getControl);
+    }
+
+    private static StartPosition at(Anchor anchor) {
+        return StartPosition.newBuilder().setAnchor(anchor).build();
+    }
+
+    private CompletableFuture<ResetQueueResponse> reset(ResetQueueRequest request)
+            throws RefusedException {
+        QueueRequest.Builder question =
+                about(request.getQueue())
+                        .setValidateOnly(request.getValidateOnly())
+                        .setReplays(request.getTo().getAnchor() != Anchor.ANCHOR_LATEST);
+        QueueRules.checkStart(request.getTo(), "to");
+        return topicOf(request.getQueue(), QueueSettings::getTopic)
+                .thenCompose(topic -> topics.find(topic, request.getTo()))
+                .thenCompose(positions -> router.ask(question.setReset(positions).build()))
+                .thenApply(QueueResponse::getReset);
+    }
+
+    private CompletableFuture<TopicImage> topicOf(
+            String queue, Function<QueueSettings, String> which) throws RefusedException {
+        return router.askPatiently(about(queue).setSettings(true).build())
+                .thenCompose(answer -> topics.find(which.apply(answer.getSettings())));
+    }
+
+    private CompletableFuture<DeleteQueueResponse> delete(DeleteQueueRequest request)
+            throws RefusedException {
+        return router.ask(
+                        about(request.getQueue())
+                                .setDelete(true)
+                                .setValidateOnly(request.getValidateOnly())
+                                .build())
+                .thenApply(done -> DeleteQueueResponse.getDefaultInstance());
+    }
+}

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.broker.coordinator.LeaderQueries;
+import io.taffrail.broker.coordinator.QueueAccess;
+import io.taffrail.broker.coordinator.QueueCoordinator;
+import io.taffrail.broker.coordinator.StartOffsets;
+import io.taffrail.broker.groups.consume.Reachability;
+import io.taffrail.broker.queues.decide.QueueMemory;
+import io.taffrail.broker.records.fetch.FetchMethods;
+import io.taffrail.broker.records.produce.OwnAppends;
+import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.transport.connection.MethodDefinitions;
+import io.taffrail.model.Clock;
+import io.taffrail.model.config.TopicDefaults;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.Supplier;
+
+/**
+ * QueueService with everything behind it: the queues that this broker coordinates, and the way to
+ * all others.
+ */
+public final class QueueService {
+    private final Environment environment;
+    private final QueueEnvironment shared;
+    private final LetterRoutes routes;
+
+    /** Way to all coordinators. It comes later, because they are built from {@link #newLoader}. */
+    private final CompletableFuture<QueueRouter> routing = new CompletableFuture<>();
+
+    /**
+     * Services of the broker that queues use.
+     *
+     * @param workers runs tasks that need much CPU, and streams that belong to no event loop
+     * @param timer short tasks that do not block
+     * @param largestBatchBytes maximum size of a batch that fits into a request
+     * @param maxBytes limit for the memory of all queues
+     */
+    public record Environment(
+            ClusterView cluster,
+            ActiveController controller,
+            FetchMethods fetch,
+            OwnAppends appends,
+            Reachability reachability,
+            TopicDefaults defaults,
+            Executor workers,
+            ScheduledExecutorService timer,
+            Clock clock,
+            Supplier<UUID> newId,
+            int largestBatchBytes,
+            long maxBytes) {}
+
+    public QueueService(Environment environment) {
+        this.environment = environment;
+        ClusterView cluster = environment.cluster();
+        this.routes =
+                new LetterRoutes(
+                        request -> routing.thenCompose(router -> router.askAll(request)),
+                        environment.timer());
+        this.shared =
+                new QueueEnvironment(
+                        cluster,
+                        environment.defaults(),
+                        new QueueMemory(environment.maxBytes()),
+                        new Transit(environment.maxBytes()),
+                        new TaskReader(cluster, environment.fetch()::read),
+                        new DeadLetters(
+                                cluster,
+                                routes,
+                                environment.appends()::append,
+                                environment.workers(),
+                                environment.clock()),
+                        new LeaderQueries(
+                                cluster, environment.fetch()::listOffsets, environment.timer()),
+                        new QueueReports(environment.maxBytes()),
+                        environment.timer(),
+                        environment.clock());
+    }
+
+    /** Returns the reader of the queues in one log of {@code __groups}. */
+    public QueueCoordinator.Loader newLoader() {
+        return new QueueLoader(shared);
+    }
+
+    public QueueReports reports() {
+        return shared.reports();
+    }
+
+    /** Returns the gRPC service for clients. */
+    public ServerServiceDefinition definition(QueueAccess coordinators) {
+        QueueRouter router =
+                new QueueRouter(
+                        coordinators,
+                        environment.cluster(),
+                        environment.timer(),
+                        environment.clock());
+        routing.complete(router);
+        TopicPositions topics =
+                new TopicPositions(
+                        environment.cluster(), new StartOffsets(shared.leaders().uncommitted()));
+        List<ServerMethodDefinition<?, ?>> methods =
+                new ArrayList<>(
+                        new QueueMethods(
+                                        router,
+                                        topics,
+                                        new QueuePuts(router, routes, topics, environment),
+                                        new JobCalls(router, environment))
+                                .definitions());
+        methods.add(
+                ServerMethodDefinition.create(
+                        QueueServiceGrpc.getWorkMethod(),
+                        (call, headers) -> WorkStream.start(environment, router, call)));
+        return MethodDefinitions.service(QueueServiceGrpc.getServiceDescriptor(), methods);
+    }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.QueuePositions;
+import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.coordinator.StartOffsets;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.MissingTopic;
+import io.taffrail.model.cluster.TopicImage;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Finder of topics, and of positions in all their partitions. Futures fail with a {@link
+ * StatusRuntimeException}. Thread-safe.
+ */
+record TopicPositions(ClusterView cluster, StartOffsets offsets) {
+    private static final Duration CATCH_UP = Duration.ofSeconds(2);
+
+    /**
+     * Finds a topic with all its partitions, also if it has just changed through another broker.
+     */
+    CompletableFuture<TopicImage> find(String name) {
+        return cluster.catchUp(CATCH_UP)
+                .thenApply(image ->
+                        image.topic(name)
+                                .orElseThrow(() ->
+                                        StatusTranslator.toException(
+                                                MissingTopic.failure(
+                                                        image,
+                                                        "there is no topic '"
+                                                                + name
+                                                                + "': create it first"))));
+    }
+
+    CompletableFuture<QueuePositions> find(TopicImage topic, StartPosition start) {
+        return offsets.findAll(topic, start)
+                .thenApply(positions ->
+                        QueuePositions.newBuilder()
+                                .setTopicId(topic.topic().topicId().toString())
+                                .addAllPositions(positions)
+                                .build());
+    }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.broker.queues.decide.Holder;
+import io.taffrail.broker.queues.decide.Poll;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Answers of the polls that wait at one coordinator: one for each stream. Belongs to the
+ * coordinators' thread.
+ */
+final class WaitingPolls {
+    private static final LogFailure REPLACED =
+            LogFailure.of(LogError.RECONNECT, "the worker's stream has ended, or has asked again");
+
+    private record Key(String queue, Holder holder, long stream) {}
+
+    private final Map<Key, CompletableFuture<QueueResponse>> answers = new LinkedHashMap<>();
+
+    void add(String queue, Poll poll, CompletableFuture<QueueResponse> answer) {
+        end(queue, poll.holder(), poll.stream());
+        answers.put(new Key(queue, poll.holder(), poll.stream()), answer);
+    }
+
+    CompletableFuture<QueueResponse> take(String queue, Poll poll) {
+        return answers.remove(new Key(queue, poll.holder(), poll.stream()));
+    }
+
+    void end(String queue, Holder holder, long stream) {
+        Optional.ofNullable(answers.remove(new Key(queue, holder, stream)))
+                .ifPresent(answer ->
+                        answer.completeExceptionally(StatusTranslator.toException(REPLACED)));
+    }
+
+    void endAll(LogFailure why) {
+        List<CompletableFuture<QueueResponse>> all = List.copyOf(answers.values());
+        answers.clear();
+        all.forEach(answer -> answer.completeExceptionally(StatusTranslator.toException(why)));
+    }
+}

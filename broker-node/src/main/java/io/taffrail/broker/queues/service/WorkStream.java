@@ -1,0 +1,299 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import com.google.rpc.Status;
+import io.grpc.ServerCall;
+import io.grpc.protobuf.StatusProto;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.internal.v1.LeaveQueue;
+import io.taffrail.api.internal.v1.PollTasks;
+import io.taffrail.api.internal.v1.PolledTasks;
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.internal.v1.QueueResponse;
+import io.taffrail.api.v1.WorkRequest;
+import io.taffrail.api.v1.WorkResponse;
+import io.taffrail.broker.Subscription;
+import io.taffrail.broker.groups.consume.Reachability;
+import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.security.CallRights;
+import io.taffrail.broker.transport.connection.Redirects;
+import io.taffrail.broker.transport.connection.StreamLifetime;
+import io.taffrail.broker.transport.stream.ServerStream;
+import io.taffrail.broker.transport.stream.StreamFailure;
+import io.taffrail.broker.transport.stream.StreamHandler;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Work call of a client. Polls the queue's coordinator for it, one poll at a time, which renews its
+ * lease (Q3, Q4).
+ */
+final class WorkStream implements StreamHandler<WorkRequest> {
+    private static final Logger LOG = LoggerFactory.getLogger(WorkStream.class);
+
+    private static final Duration TICK = Duration.ofMillis(500);
+
+    /** Wait for a client that does not read, after which a poll only renews the lease. */
+    private static final Duration UNREAD = Duration.ofSeconds(1);
+
+    private static final int USUAL_MESSAGE_BYTES = 4 << 20;
+
+    /** Part of a response that is kept for all but its tasks. */
+    private static final int RESERVED_BYTES = 64 << 10;
+
+    private final QueueService.Environment environment;
+    private final QueueRouter router;
+    private final ServerStream<WorkRequest, WorkResponse> stream;
+    private final CallRights caller = CallRights.current();
+    private final StreamLifetime lifetime;
+    private final Runnable redirect;
+    private final long number;
+    private Subscription stopping = () -> {};
+    private WorkRequest request; // null until it has arrived
+    private String resume = "";
+    private String topic = ""; // until the coordinator has named it
+    private String lastFailure = "it does not answer";
+    private Optional<LogFailure> ending = Optional.empty();
+    private boolean endAnnounced;
+    private boolean stopped;
+    private boolean asking;
+    private boolean hasPolled;
+    private boolean clientMayRun;
+    private CoordinatorSilence silence; // null until the request has arrived
+
+    private WorkStream(
+            QueueService.Environment environment,
+            QueueRouter router,
+            ServerStream<WorkRequest, WorkResponse> stream,
+            ServerCall<?, ?> call) {
+        this.environment = environment;
+        this.router = router;
+        this.stream = stream;
+        this.lifetime = StreamLifetime.of(call);
+        this.redirect = Redirects.of(call);
+        this.number = randomNumber() | 1;
+    }
+
+    /** Starts to serve a call. */
+    static ServerCall.Listener<WorkRequest> start(
+            QueueService.Environment environment,
+            QueueRouter router,
+            ServerCall<WorkRequest, WorkResponse> call) {
+        ServerStream<WorkRequest, WorkResponse> stream =
+                new ServerStream<>(call, environment.workers(), environment.timer());
+        return stream.serve(new WorkStream(environment, router, stream, call));
+    }
+
+    private long randomNumber() {
+        UUID random = environment.newId().get();
+        return random.getMostSignificantBits() ^ random.getLeastSignificantBits();
+    }
+
+    @Override
+    public void onRequest(WorkRequest received) {
+        try {
+            if (request != null) {
+                throw RefusedException.invalidArgument("queue", "Work takes only one request");
+            }
+            QueueRules.check(received);
+            TaskIds ids = new TaskIds(received.getQueue());
+            resume =
+                    ids.of(
+                            received.getResume().isEmpty()
+                                    ? new TaskIds.Resume(randomNumber(), Grant.NONE)
+                                    : ids.resume(received.getResume(), "resume"));
+        } catch (RefusedException e) {
+            end(e.failure());
+            return;
+        }
+        request = received;
+        silence = new CoordinatorSilence(environment.clock().nanoTime());
+        stream.startTicking(TICK);
+    }
+
+    @Override
+    public void onHalfClose() {
+        if (request == null) {
+            end(LogFailure.invalidArgument("queue", "Work needs a request"));
+        }
+    }
+
+    // Questions to the coordinator
+
+    @Override
+    public boolean proceed() {
+        if (request == null || asking) {
+            return true;
+        }
+        if (topic.isEmpty()) {
+            ask(
+                    question().setSettings(true),
+                    answer -> onSettings(answer.getSettings().getTopic()));
+        } else if (stream.isReady() || isSilentFor(UNREAD)) {
+            refusalOfTopic().ifPresentOrElse(this::end, this::poll);
+        }
+        return true;
+    }
+
+    private QueueRequest.Builder question() {
+        return QueueRequest.newBuilder()
+                .setQueue(request.getQueue())
+                .setPrincipal(caller.principal().orElse(""));
+    }
+
+    private void ask(QueueRequest.Builder question, Consumer<QueueResponse> then) {
+        asking = true;
+        var _ =
+                router.ask(question.build())
+                        .whenComplete((answer, thrown) ->
+                                stream.later(() -> onAnswer(answer, thrown, then)));
+    }
+
+    private void onAnswer(QueueResponse answer, Throwable thrown, Consumer<QueueResponse> then) {
+        if (thrown != null) {
+            onFailure(thrown);
+            return;
+        }
+        asking = false;
+        silence.onAnswer(environment.clock().nanoTime());
+        then.accept(answer);
+    }
+
+    private void onFailure(Throwable thrown) {
+        if (Failures.isPassing(thrown)) {
+            lastFailure = Failures.of(thrown).message();
+            var _ = router.pause().thenRun(() -> stream.later(() -> asking = false));
+        } else {
+            clientMayRun = true;
+            stream.end(
+                    Optional.ofNullable(StatusProto.fromThrowable(thrown))
+                            .orElseGet(() -> onException(thrown)));
+        }
+    }
+
+    private void onSettings(String named) {
+        topic = named;
+        refusalOfTopic()
+                .ifPresentOrElse(
+                        this::end,
+                        () -> stream.send(WorkResponse.newBuilder().setResume(resume).build()));
+    }
+
+    /** Checks the permission that the request does not show. It may be revoked at any time. */
+    private Optional<LogFailure> refusalOfTopic() {
+        return caller.refusalOf(Permission.onTopic(Operation.READ, topic));
+    }
+
+    private void poll() {
+        boolean ends = stopped || endAnnounced;
+        int messageBytes =
+                request.getMaxMessageBytes() == 0
+                        ? USUAL_MESSAGE_BYTES
+                        : request.getMaxMessageBytes();
+        hasPolled = true;
+        int room = ends || !stream.isReady() ? 0 : Math.max(1, request.getMaxTasks());
+        PollTasks.Builder poll =
+                PollTasks.newBuilder()
+                        .setResume(resume)
+                        .setStream(number)
+                        .setTopic(topic)
+                        .setMaxTasks(room)
+                        .setMaxBytes(messageBytes - RESERVED_BYTES)
+                        .setName(request.getName())
+                        .setEnds(ends);
+        ask(question().setPoll(poll), answer -> onPolled(answer.getPoll()));
+    }
+
+    private void onPolled(PolledTasks polled) {
+        WorkResponse response = polled.getResponse();
+
+        resume = response.getResume();
+        stopped |= polled.getStopped();
+        endAnnounced = ending.isPresent();
+        // Also if the stream is not ready, because a worker that waits for its quota must not
+        // leave.
+        stream.send(endAnnounced ? response.toBuilder().setEnding(true).build() : response);
+        if (polled.getIdle() && stopped) {
+            stream.end(Status.getDefaultInstance());
+        } else if (polled.getIdle()) {
+            ending.ifPresent(this::end);
+        }
+    }
+
+    // The end
+
+    /** Sends the client to another broker if this one cannot serve it (C3). */
+    @Override
+    public void onTick() {
+        Optional<String> obstacle =
+                isSilentFor(Reachability.SILENCE)
+                        ? Optional.of(
+                                "cannot use the coordinator of the queue (" + lastFailure + ")")
+                        : environment.reachability().findObstacle(List.of());
+        if (obstacle.isPresent()) {
+            if (environment.reachability().hasOtherBrokers()) {
+                redirect.run();
+            }
+            end(LogFailure.of(LogError.RECONNECT, "this broker " + obstacle.get()));
+        }
+    }
+
+    private boolean isSilentFor(Duration time) {
+        return silence.lasts(time, environment.clock().nanoTime());
+    }
+
+    /**
+     * Lets an old stream wait until its worker holds nothing (Q4). A call whose token has expired
+     * is closed already, and {@link #release} follows at once.
+     */
+    @Override
+    public void onLifetimeEnd(LogFailure why) {
+        if (why.error() != LogError.RECONNECT || !hasPolled) {
+            end(why);
+            return;
+        }
+        clientMayRun = true;
+        ending = Optional.of(why);
+        stopping.close();
+        stopping = lifetime.whenStopping(stop -> stream.later(() -> end(stop)));
+    }
+
+    private void end(LogFailure why) {
+        clientMayRun = true;
+        stream.end(StatusTranslator.toStatus(why));
+    }
+
+    @Override
+    public Status onException(Throwable thrown) {
+        clientMayRun = true;
+        return StreamFailure.of(thrown, "a Work stream", LOG);
+    }
+
+    @Override
+    public void release() {
+        stopping.close();
+        if (hasPolled) { // if this is lost, the lease ends by itself
+            boolean mayRun =
+                    clientMayRun || silence.explainsLeaving(environment.clock().nanoTime());
+            var _ =
+                    router.ask(
+                            question()
+                                    .setLeave(
+                                            LeaveQueue.newBuilder()
+                                                    .setResume(resume)
+                                                    .setStream(number)
+                                                    .setMayRun(mayRun))
+                                    .build());
+        }
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.records.produce;
+
+import io.taffrail.api.v1.AppendResponse;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.model.cluster.TopicImage;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/** Append call of a client. Answers when the last partition has acknowledged or failed. */
+final class AppendCall {
+    private final ClusterView cluster;
+    private final ShareAppends appends;
+    private final AppendTerms terms;
+    private final UnaryAnswer<AppendResponse> answer;
+
+    AppendCall(
+            ClusterView cluster,
+            ShareAppends appends,
+            AppendTerms terms,
+            UnaryAnswer<AppendResponse> answer) {
+        this.cluster = cluster;
+        this.appends = appends;
+        this.terms = terms;
+        this.answer = answer;
+    }
+
+    CompletableFuture<Void> run(List<AppendShare> shares) {
+        return appends.run(shares).thenAccept(this::conclude);
+    }
+
+    private void conclude(List<ShareResult> results) {
+        if (results.stream().allMatch(ShareResult::isFailed)) {
+            answer.reject(AppendResponses.firstError(results));
+            return;
+        }
+        results.forEach(appends::observe);
+        if (!terms.request().getAllowPartial()
+                && results.stream().anyMatch(ShareResult::isFailed)) {
+            answer.reject(AppendResponses.partialFailure(results));
+            return;
+        }
+        AppendResponse.Builder response = AppendResponses.of(terms, results);
+        terms.cursor()
+                .map(cursor -> response.getFailedCount() == 0 ? after(cursor, results) : cursor)
+                .map(AppendCursor::encode)
+                .ifPresent(response::setCursor);
+        answer.give(response.build());
+    }
+
+    private AppendCursor after(AppendCursor cursor, List<ShareResult> results) {
+        Optional<TopicImage> topic = cluster.image().topic(cursor.topicId());
+        return cursor.after(results, topic.map(known -> known.partitions().size()).orElse(0));
+    }
+}

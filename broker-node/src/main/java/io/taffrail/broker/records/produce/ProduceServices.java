@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.records.produce;
+
+import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.trace.RequestTraces;
+import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.model.Clock;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ScheduledExecutorService;
+
+/**
+ * Services of the broker that the calls of this package use.
+ *
+ * @param forwarding passes requests to other leaders
+ * @param worker checks large and compressed requests, which would block an event loop for too long
+ * @param timer runs short tasks for idle slots
+ */
+public record ProduceServices(
+        int brokerId,
+        Partitions partitions,
+        Forwarding forwarding,
+        ClusterView cluster,
+        ActiveController controller,
+        Executor worker,
+        ScheduledExecutorService timer,
+        Clock clock,
+        ProduceLimits limits,
+        ProduceObserver observer,
+        RequestTraces traces) {}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication.decide;
+
+import java.util.OptionalLong;
+
+/**
+ * Progress of one follower as its leader knows it: what it acknowledged, under which subscription,
+ * and when it was last at the log end. Times are in nanoseconds of one clock.
+ */
+final class FollowerProgress {
+    private final long placedIndex;
+    private long brokerEpoch = -1;
+    private long subscription = -1;
+    private OptionalLong acknowledged = OptionalLong.empty();
+    private OptionalLong divergedAt = OptionalLong.empty();
+    private long logStartOffset;
+    private long compactedOffset;
+    private long caughtUpAt;
+    private long markOffset;
+    private long markAt;
+
+    FollowerProgress(long placedIndex, long logEndOffset, long now) {
+        this.placedIndex = placedIndex;
+        caughtUpAt = now;
+        markOffset = logEndOffset;
+        markAt = now;
+    }
+
+    long placedIndex() {
+        return placedIndex;
+    }
+
+    long brokerEpoch() {
+        return brokerEpoch;
+    }
+
+    /**
+     * Returns the exclusive end of what the follower acknowledged, or empty before its first
+     * accepted open request in this leader epoch.
+     */
+    OptionalLong acknowledged() {
+        return acknowledged;
+    }
+
+    /**
+     * Returns the offset where the follower's log diverges from the leader's, or empty if they
+     * agree or were not compared yet.
+     */
+    OptionalLong divergedAt() {
+        return divergedAt;
+    }
+
+    void diverged(long offset) {
+        divergedAt = OptionalLong.of(offset);
+    }
+
+    long logStartOffset() {
+        return logStartOffset;
+    }
+
+    long compactedOffset() {
+        return compactedOffset;
+    }
+
+    /**
+     * Returns the last time at which the follower had everything that the leader's log held then.
+     */
+    long caughtUpAt() {
+        return caughtUpAt;
+    }
+
+    /**
+     * Returns whether an open request is newer than the last accepted one. Requests may arrive late
+     * or twice.
+     */
+    boolean isNewer(FollowerOpen open) {
+        return open.brokerEpoch() > brokerEpoch
+                || (open.brokerEpoch() == brokerEpoch && open.subscription() > subscription);
+    }
+
+    /**
+     * Records an accepted open request. It <em>sets</em> the acknowledged offset, even to a lower
+     * one (P12).
+     */
+    void opened(FollowerOpen open, long logEndOffset, long now) {
+        brokerEpoch = open.brokerEpoch();
+        subscription = open.subscription();
+        acknowledged = OptionalLong.of(open.logEndOffset());
+        divergedAt = OptionalLong.empty();
+        logStartOffset = 0;
+        compactedOffset = 0;
+        noteCaughtUp(open.logEndOffset(), logEndOffset, now);
+    }
+
+    boolean holds(long epoch, long number) {
+        return brokerEpoch == epoch && subscription == number;
+    }
+
+    void acknowledged(FollowerAck ack, long logEndOffset, long now) {
+        acknowledged = OptionalLong.of(Math.max(ack.offset(), acknowledged.orElse(0)));
+        logStartOffset = Math.max(logStartOffset, ack.logStartOffset());
+        compactedOffset = Math.max(compactedOffset, ack.compactedOffset());
+        noteCaughtUp(acknowledged.getAsLong(), logEndOffset, now);
+    }
+
+    /**
+     * Updates the caught-up time. A follower that has everything stays caught up while nothing is
+     * appended.
+     */
+    void noteTime(long logEndOffset, long now) {
+        if (acknowledged.isPresent()) {
+            noteCaughtUp(acknowledged.getAsLong(), logEndOffset, now);
+        }
+    }
+
+    /**
+     * Compares the follower with the log end of a moment ago. Under a steady load it never reaches
+     * the present one.
+     */
+    private void noteCaughtUp(long offset, long logEndOffset, long now) {
+        if (offset >= markOffset) {
+            caughtUpAt = offset >= logEndOffset ? now : markAt;
+            markOffset = logEndOffset;
+            markAt = now;
+        }
+    }
+
+    /**
+     * Counts the follower as caught up, because the leader itself was paused. A follower is not
+     * late for that (P12).
+     */
+    void forgive(long now) {
+        caughtUpAt = now;
+        markAt = now;
+    }
+}

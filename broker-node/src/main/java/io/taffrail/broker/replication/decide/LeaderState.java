@@ -1,0 +1,465 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication.decide;
+
+import static io.taffrail.model.Invariants.check;
+
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.ReplicaEntry;
+import io.taffrail.model.cluster.ReplicaFault;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/**
+ * State machine of a partition's leader in one leader epoch. It knows how far each replica has
+ * come, and decides what is committed and which replicas should be in sync. The high watermark
+ * never falls, and never exceeds what the leader itself has acknowledged.
+ *
+ * <p>Used by one thread at a time. It has no access to the log or the network: callers report
+ * events, together with the log end and the time, in nanoseconds of one clock.
+ */
+public class LeaderState {
+    /**
+     * Time that a member with a full disk may stay behind. It is short because such a member will
+     * not catch up (P10).
+     */
+    private static final long FULL_DISK_LAG_NANOS = Duration.ofMillis(250).toNanos();
+
+    private final int leaderId;
+    private final int leaderEpoch;
+    private final long epochStartOffset;
+    private final long lagNanos;
+    private final ClusterMembers members;
+    private final Followers followers;
+    private final IsrChange change;
+    private PartitionEntry partition;
+    private long acknowledged; // by the leader itself
+    private long highWatermark;
+    private boolean resting;
+    private boolean contradicted; // by a replica, according to the metadata
+
+    /** Answer to an open request. */
+    public enum Opened {
+        /** Accepted: the request sets the follower's acknowledged offset. */
+        YES,
+        /** Refused: a newer open request of the same follower was accepted before. */
+        PASSED,
+        /** Refused: the follower has registered again since, or its broker is unknown here. */
+        STALE_BROKER,
+        /** Refused: the follower is not among the partition's replicas. */
+        NOT_A_REPLICA
+    }
+
+    /** Begins a leader epoch. */
+    public LeaderState(LeadershipStart start) {
+        this.leaderId = start.brokerId();
+        this.partition = start.partition();
+        this.leaderEpoch = partition.leaderEpoch();
+        this.epochStartOffset = start.epochStartOffset();
+        this.highWatermark = start.highWatermark();
+        this.acknowledged = highWatermark;
+        this.members = start.members();
+        this.lagNanos = start.lag().toNanos();
+        this.followers = new Followers(leaderId, members, start.now());
+        this.change = new IsrChange(members);
+        this.contradicted = partition.isContradicted();
+        followers.assign(partition, epochStartOffset, start.now());
+    }
+
+    // Committed records
+
+    /**
+     * Returns the high watermark. All records below it are committed, and consumers read no further
+     * (I4).
+     */
+    public final long highWatermark() {
+        return highWatermark;
+    }
+
+    /**
+     * Returns the high watermark that clients and followers may see. Empty until it reaches the
+     * epoch's first offset, because until then records may be committed that this leader does not
+     * know to be committed (KIP-207, P13).
+     */
+    public final OptionalLong reportedHighWatermark() {
+        return highWatermark >= epochStartOffset
+                ? OptionalLong.of(highWatermark)
+                : OptionalLong.empty();
+    }
+
+    /** Returns the number of replicas in the committed ISR. */
+    public final int inSync() {
+        return partition.isr().size();
+    }
+
+    /** Returns the number of in-sync replicas that appends with acks=all need (P8). */
+    public final int required() {
+        return partition.effectiveMinIsr();
+    }
+
+    /** Returns whether appends with acks=all are accepted. */
+    public final boolean hasEnoughReplicas() {
+        return inSync() >= required();
+    }
+
+    /** Returns the newest state of the partition in this epoch. */
+    public final PartitionEntry partition() {
+        return partition;
+    }
+
+    /**
+     * Records that the leader has stored all records below {@code offset}: under {@code
+     * flush=commit} they are on its disk. Returns whether the high watermark moved.
+     */
+    public final boolean onAcknowledged(long offset) {
+        acknowledged = Math.max(acknowledged, offset);
+        return advance();
+    }
+
+    /**
+     * Returns the offset that must be committed before a duplicate is acknowledged: the end of the
+     * original, or the log end if the offset of the original is no longer known (I4).
+     */
+    public long duplicateAnsweredAt(OptionalLong originalEnd, long logEndOffset) {
+        return originalEnd.orElse(logEndOffset);
+    }
+
+    /**
+     * Returns the exclusive end of what a follower acknowledged, or empty before its first accepted
+     * open request in this epoch.
+     */
+    public OptionalLong acknowledgedBy(int brokerId) {
+        return followers.acknowledgedBy(brokerId);
+    }
+
+    /**
+     * Progress of a follower that has subscribed.
+     *
+     * @param acknowledged exclusive end of what it acknowledged
+     * @param behindNanos time since it last had everything that the leader's log held then
+     */
+    public record Standing(int brokerId, long acknowledged, long behindNanos) {}
+
+    /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
+    public final List<Standing> standings(long now) {
+        passRest(now);
+        return followers.standings(now);
+    }
+
+    /** Returns the committed ISR and the replicas that a pending proposal would add (I3, I7). */
+    protected Collection<Integer> maximalIsr() {
+        if (change.proposed().isEmpty()) {
+            return partition.isr();
+        }
+        Set<Integer> maximal = new TreeSet<>(partition.isr());
+        maximal.addAll(change.proposed());
+        return maximal;
+    }
+
+    /**
+     * Returns the number of members that count for the min ISR: only the committed ones do (I3).
+     */
+    protected int membersThatCount() {
+        return partition.isr().size();
+    }
+
+    private boolean advance() {
+        if (yields()) {
+            return false; // what is committed now would be lost
+        }
+        long byAll = Long.MAX_VALUE;
+        for (int member : maximalIsr()) {
+            byAll =
+                    Math.min(
+                            byAll,
+                            member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0));
+        }
+        check(byAll != Long.MAX_VALUE, "the ISR is empty, and must contain at least the leader");
+        long before = highWatermark;
+        highWatermark = HighWatermark.advance(highWatermark, byAll, membersThatCount(), required());
+        check(
+                highWatermark <= acknowledged,
+                "high watermark %d is above what the leader acknowledged, %d",
+                highWatermark,
+                acknowledged);
+        return highWatermark > before;
+    }
+
+    /**
+     * Returns whether every replica that may be elected has this log start durably, or a later one:
+     * the members, the replicas that are about to join, and the ELR (P16).
+     */
+    public final boolean isLogStartInSync(long logStartOffset) {
+        Set<Integer> electable = new TreeSet<>(maximalIsr());
+        electable.addAll(partition.elr());
+        return followers.haveLogStart(electable, logStartOffset);
+    }
+
+    /**
+     * Returns the offset below which every assigned replica has acknowledged and compacted (P22).
+     */
+    public long compactedEverywhere(long compactedHere) {
+        return followers.compactedEverywhere(compactedHere);
+    }
+
+    // Followers
+
+    /**
+     * Returns whether a follower must begin again, because it lacks records that this leader has
+     * deleted (P16), or because a deleted key could come back (P22).
+     *
+     * <p>A log has no record that a tombstone below its horizon deletes. Take a copy that began
+     * under the horizon 100 and ends at 40. It needs no tombstone below 100, so it may continue
+     * from a leader whose horizon is at most 100. But that leader must have applied all those
+     * tombstones. Otherwise the copy would get a deleted record here, and miss its tombstone at the
+     * next leader.
+     */
+    public boolean isOvertaken(FollowerOpen open, Removals here) {
+        long end = open.logEndOffset();
+        long horizon = open.tombstoneHorizon();
+        return end < here.logStartOffset()
+                || Math.max(end, horizon) < here.tombstoneHorizon()
+                || Math.max(end, here.appliedEndOffset()) < horizon;
+    }
+
+    /** Returns whether to accept an open request. Changes nothing. */
+    public Opened mayOpen(FollowerOpen open) {
+        return followers.mayOpen(open, partition);
+    }
+
+    /**
+     * Begins a subscription, after the logs were found to agree up to the follower's end. Returns
+     * whether the high watermark moved.
+     */
+    public final boolean onOpened(FollowerOpen open, long logEndOffset, long now) {
+        followers.get(open.brokerId()).opened(open, logEndOffset, now);
+        return advance();
+    }
+
+    /**
+     * Returns whether a subscription is the newest one of the follower, and of its current
+     * registration.
+     */
+    public boolean holds(int brokerId, long brokerEpoch, long subscription) {
+        return followers.hold(brokerId, brokerEpoch, subscription);
+    }
+
+    /** Handles an acknowledgement of a follower. Returns whether the high watermark moved. */
+    public final boolean onAcknowledged(FollowerAck ack, long logEndOffset, long now) {
+        if (!holds(ack.brokerId(), ack.brokerEpoch(), ack.subscription())) {
+            return false; // an older subscription (P12)
+        }
+        check(
+                ack.offset() <= logEndOffset,
+                "broker %d acknowledged offset %d, but the log ends at %d",
+                ack.brokerId(),
+                ack.offset(),
+                logEndOffset);
+        followers.get(ack.brokerId()).acknowledged(ack, logEndOffset, now);
+        return advance();
+    }
+
+    /** Notes that a follower's log has different or additional entries from {@code offset} on. */
+    public final void onDiverged(int brokerId, long offset) {
+        followers.diverged(brokerId, offset);
+    }
+
+    /** Returns the followers that hold committed records which this leader lacks (I6). */
+    public final List<Integer> contradictedBy() {
+        return contradicting().map(ReplicaEntry::brokerId).toList();
+    }
+
+    private Stream<ReplicaEntry> contradicting() {
+        return partition.replicas().stream()
+                .filter(replica -> replica.fault() == ReplicaFault.CONTRADICTS)
+                .filter(replica -> followers.divergedAt(replica.brokerId()).isPresent());
+    }
+
+    /**
+     * Returns whether this leader commits nothing more, because a follower that could lead holds
+     * committed records which this leader lacks (I6). This log is an old copy then, and the
+     * follower must lead. That loses nothing as long as this leader committed nothing where the
+     * logs differ. Otherwise each of the two has acknowledged records that the other lacks, and the
+     * operator has to choose.
+     */
+    public final boolean yields() {
+        return contradicted
+                && contradicting()
+                        .filter(members::serves)
+                        .map(replica -> followers.divergedAt(replica.brokerId()))
+                        .anyMatch(offset -> offset.getAsLong() >= highWatermark);
+    }
+
+    /**
+     * Returns whether this log may lack committed entries of {@code epoch} that other replicas
+     * hold. As long as too few replicas have joined since a clean election, none of them has
+     * confirmed that this log is not an old copy.
+     */
+    public final boolean mayLackEntriesOf(int epoch) {
+        return epoch >= partition.uncleanEpoch() && (!hasEnoughReplicas() || yields());
+    }
+
+    // Metadata
+
+    /**
+     * Applies a newer state of the same leader epoch. ISR, ELR and min ISR always change together
+     * (P8). Returns whether the high watermark moved.
+     */
+    public final boolean onPartitionChanged(PartitionEntry changed, long logEndOffset, long now) {
+        check(
+                changed.leaderEpoch() == leaderEpoch && changed.isLedBy(leaderId),
+                "epoch %d of broker %d is over: %s",
+                leaderEpoch,
+                leaderId,
+                changed);
+        change.forgetRefusals();
+        if (changed.partitionEpoch() <= partition.partitionEpoch()) {
+            return false; // older than the present state
+        }
+        partition = changed;
+        contradicted = changed.isContradicted();
+        followers.assign(changed, logEndOffset, now);
+        change.onPartitionEpoch(changed.partitionEpoch());
+        return advance();
+    }
+
+    /**
+     * Called when the metadata of brokers changed: the controller may now accept replicas that it
+     * refused before (P9). Returns whether the high watermark moved, because the follower that this
+     * leader would have yielded to can no longer lead.
+     */
+    public final boolean onBrokersChanged() {
+        change.forgetRefusals();
+        return contradicted && advance();
+    }
+
+    // Proposals for the ISR
+
+    /**
+     * Updates which followers are late. Must be called regularly, because a long gap between two
+     * calls counts as a pause of the leader itself.
+     */
+    public final void lookAfter(long logEndOffset, long now) {
+        passRest(now);
+        resting = false;
+        followers.lookAfter(logEndOffset, now);
+    }
+
+    /**
+     * Begins a rest if time alone can change nothing: every replica is in sync and has every
+     * record. Returns whether it did. The next call of {@link #lookAfter} ends the rest, and is
+     * needed only after an append or another event.
+     */
+    public final boolean rest(long logEndOffset) {
+        resting =
+                change.isIdle()
+                        && !contradicted
+                        && !partition.recovering()
+                        && inSync() == partition.replicas().size()
+                        && followers.haveAcknowledged(logEndOffset);
+        return resting;
+    }
+
+    /** Keeps the time of a rest from counting as lag. */
+    private void passRest(long now) {
+        if (resting) {
+            followers.forgive(now);
+        }
+    }
+
+    /**
+     * Returns the proposal to send now, if any. Each one must be sent once, and its answer passed
+     * to {@link #onAnswer}. From now on the replicas that it adds count as members (I7).
+     *
+     * @param logStartOffset the leader's log start, which replicas must have before they join (P16)
+     */
+    public final Optional<IsrProposal> takeProposal(long logStartOffset, long now) {
+        passRest(now);
+        if (change.isIdle()) {
+            beginChange(logStartOffset, now);
+        }
+        return change.take(now);
+    }
+
+    /** Returns whether a replica is outside the ISR. */
+    public final boolean lacksAReplica() {
+        return inSync() < partition.replicas().size();
+    }
+
+    private void beginChange(long logStartOffset, long now) {
+        if (partition.recovering()) {
+            change.begin(partition, partition.isr(), true); // no replica joins before that (P7)
+            return;
+        }
+        List<Integer> wanted = wanted(logStartOffset, now);
+        if (wanted.size() != inSync() || !partition.isr().containsAll(wanted)) {
+            change.begin(partition, wanted, false);
+        }
+    }
+
+    /**
+     * Returns the ISR that should be. Members with a full disk leave early, unless too few members
+     * would be left for acks=all (P10).
+     */
+    private List<Integer> wanted(long logStartOffset, long now) {
+        List<Integer> wanted = wanted(logStartOffset, now, Math.min(lagNanos, FULL_DISK_LAG_NANOS));
+        return wanted.size() >= required() ? wanted : wanted(logStartOffset, now, lagNanos);
+    }
+
+    private List<Integer> wanted(long logStartOffset, long now, long fullDiskLagNanos) {
+        List<Integer> wanted = new ArrayList<>(inSync());
+        for (ReplicaEntry replica : partition.replicas()) {
+            int id = replica.brokerId();
+            long lag = hasFullDisk(id) ? fullDiskLagNanos : lagNanos;
+            boolean inTime = id == leaderId || now - followers.get(id).caughtUpAt() <= lag;
+            if (inTime && (partition.isr().contains(id) || mayJoin(id, logStartOffset))) {
+                wanted.add(id);
+            }
+        }
+        return wanted;
+    }
+
+    private boolean hasFullDisk(int brokerId) {
+        return members.isAlive(brokerId) && !members.mayJoin(brokerId);
+    }
+
+    /**
+     * Returns whether a replica may join the ISR. What it acknowledged must have reached the high
+     * watermark and the epoch's first offset (I8). It must also have the log start, because as a
+     * leader it would otherwise bring deleted records back (P16).
+     */
+    protected boolean mayJoin(int brokerId, long logStartOffset) {
+        long reached = acknowledgedBy(brokerId).orElse(-1);
+        return reached >= highWatermark
+                && reached >= epochStartOffset
+                && followers.haveLogStart(List.of(brokerId), logStartOffset)
+                && followers.isCurrent(brokerId)
+                && (members.mayJoin(brokerId)
+                        || (hasFullDisk(brokerId) && partition.needsDespiteFullDisk(brokerId)))
+                && partition.replicaOn(brokerId).orElseThrow().fault() == ReplicaFault.NONE
+                && !change.isIneligible(brokerId);
+    }
+
+    /** Handles the controller's answer to the last proposal (P9). */
+    public void onAnswer(IsrProposal proposal, ProposalAnswer answer, long now) {
+        change.onAnswer(proposal, answer, partition, now);
+    }
+
+    @Override
+    public String toString() {
+        return "broker "
+                + leaderId
+                + " leads in epoch "
+                + leaderEpoch
+                + ", high watermark "
+                + highWatermark
+                + ", isr "
+                + partition.isr();
+    }
+}

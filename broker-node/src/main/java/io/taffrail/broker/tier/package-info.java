@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-/**
- * Tiered partitions of a broker: what their leaders upload, commit and delete, and what their
- * readers get from the store. {@link io.taffrail.broker.tier.TierPlan} decides, and {@link
- * io.taffrail.broker.tier.TierLeadership} acts. The rules are in {@code
- * docs/internals/tier-rules.md}.
- */
-package io.taffrail.broker.tier;

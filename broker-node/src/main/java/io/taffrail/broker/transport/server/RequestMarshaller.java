@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transport.server;
+
+import com.google.common.collect.Iterators;
+import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.Marshaller;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import io.taffrail.api.Parts;
+import io.taffrail.api.ProduceFrame;
+import io.taffrail.api.ReceivedMessage;
+import io.taffrail.api.SplitRequest;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.transport.stream.ReceiveBuffers;
+import io.taffrail.broker.transport.stream.ReceiveBuffers.Lent;
+import io.taffrail.broker.transport.stream.ReceiveBuffers.Loan;
+import io.taffrail.broker.transport.stream.SplitRequestStream;
+import io.taffrail.model.LogFailure;
+import java.io.InputStream;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Marshaller that reads like that of its method, but keeps the limits of {@link RequestSize}, and
+ * returns errors instead of throwing them. The records of Produce stay off the heap. Thread-safe.
+ */
+final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
+    private final MethodDescriptor<Q, ?> method;
+    private final ReceiveBuffers buffers;
+    private final boolean takesParts;
+    private final boolean isProduce;
+
+    RequestMarshaller(MethodDescriptor<Q, ?> method, ReceiveBuffers buffers) {
+        this.method = method;
+        this.buffers = buffers;
+        this.takesParts = RequestParts.areTakenBy(method);
+        this.isProduce = method.getFullMethodName().equals(ProduceFrame.METHOD.getFullMethodName());
+    }
+
+    @Override
+    public InputStream stream(Received<Q> value) {
+        return method.streamRequest(value.orRefuse());
+    }
+
+    @Override
+    public Received<Q> parse(InputStream stream) {
+        RequestSize size = RequestSize.ofCurrentCall();
+        try {
+            InputStream limited = size.limited(stream);
+            Optional<SplitRequest> local = ProduceFrame.splitOf(limited);
+            if (local.isPresent()) {
+                return parseSplit(local.get(), Loan.NONE, size);
+            }
+            Lent lent =
+                    isProduce
+                            ? buffers.read(limited)
+                            : new Lent(ReceivedMessage.read(limited), Loan.NONE);
+            try {
+                if (takesParts && lent.message().hasParts()) {
+                    return merged(lent, size);
+                }
+                return lent.loan().isNone()
+                        ? parseWhole(lent.message(), size)
+                        : parseView(lent.message(), lent.loan(), size);
+            } finally {
+                lent.loan().end();
+            }
+        } catch (StatusRuntimeException e) {
+            return refused(e);
+        }
+    }
+
+    private Received<Q> merged(Lent lent, RequestSize size) {
+        int bytes = lent.message().size();
+        if (bytes > Parts.MAX_BYTES) {
+            return new Received.Refused<>(
+                    StatusTranslator.toException(
+                            LogFailure.invalidArgument(
+                                    "parts",
+                                    "must not exceed the "
+                                            + Parts.MAX_BYTES
+                                            + " bytes of the header taffrail-parts")));
+        }
+        List<ReceivedMessage> parts = lent.message().partViews();
+        Loan loan = lent.loan().share();
+        return new Received.Merged<>(
+                Iterators.transform(parts.iterator(), part -> parseView(part, loan, size)),
+                bytes + (long) RequestParts.PART_BYTES * parts.size(),
+                loan);
+    }
+
+    /**
+     * Parses a request that shares its memory. The result keeps at most a loan, and never a larger
+     * array alive, because its receiver counts only its size.
+     */
+    private Received<Q> parseView(ReceivedMessage view, Loan loan, RequestSize size) {
+        try {
+            Optional<SplitRequest> split = loan.isNone() ? Optional.empty() : SplitRequest.of(view);
+            return split.isPresent()
+                    ? parseSplit(split.get(), loan, size)
+                    : parseWhole(view.copy(), size);
+        } catch (StatusRuntimeException e) {
+            return refused(e);
+        }
+    }
+
+    private Received<Q> parseSplit(SplitRequest request, Loan loan, RequestSize size) {
+        size.admit(request.fields(), method);
+        return new Received.Parsed<>(
+                method.parseRequest(new SplitRequestStream(request, loan.share())));
+    }
+
+    private Received<Q> parseWhole(ReceivedMessage request, RequestSize size) {
+        size.admit(request, method);
+        return new Received.Parsed<>(method.parseRequest(request.asStream()));
+    }
+
+    private Received<Q> refused(StatusRuntimeException e) {
+        return new Received.Refused<>(
+                e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
+                        ? e
+                        : Received.MALFORMED.asRuntimeException());
+    }
+}

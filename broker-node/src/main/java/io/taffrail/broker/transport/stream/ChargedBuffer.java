@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transport.stream;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledDirectByteBuf;
+
+/**
+ * View of a pooled direct buffer. It releases the buffer and its charge once the transport has
+ * written or dropped the bytes. Needed because pooled buffers do not report their release.
+ */
+final class ChargedBuffer extends UnpooledDirectByteBuf {
+    private final ByteBuf owned;
+    private final ByteBudget.Charge charge;
+
+    ChargedBuffer(ByteBuf owned, ByteBudget.Charge charge) {
+        super(
+                owned.alloc(),
+                owned.nioBuffer(owned.readerIndex(), owned.readableBytes()),
+                owned.readableBytes());
+        this.owned = owned;
+        this.charge = charge;
+    }
+
+    @Override
+    protected void deallocate() {
+        super.deallocate(); // frees no memory, because the constructor passed it in
+        owned.release();
+        charge.release();
+    }
+}

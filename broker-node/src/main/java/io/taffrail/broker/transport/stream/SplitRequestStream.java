@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transport.stream;
+
+import io.taffrail.api.SplitRequest;
+import java.io.InputStream;
+
+/**
+ * Form in which a {@link SplitRequest} passes through gRPC's interface of marshallers. It has no
+ * bytes to read: the marshaller of Produce takes the request and the loan of its records.
+ */
+public final class SplitRequestStream extends InputStream {
+    private final SplitRequest request;
+    private final ReceiveBuffers.Loan loan;
+
+    public SplitRequestStream(SplitRequest request, ReceiveBuffers.Loan loan) {
+        this.request = request;
+        this.loan = loan;
+    }
+
+    public SplitRequest request() {
+        return request;
+    }
+
+    public ReceiveBuffers.Loan loan() {
+        return loan;
+    }
+
+    @Override
+    public int read() {
+        return read(new byte[1], 0, 1);
+    }
+
+    @Override
+    public int read(byte[] into, int offset, int length) {
+        throw new UnsupportedOperationException("the records are not part of the stream");
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.model.LogPosition;
+import io.taffrail.model.TopicId;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.TreeMap;
+
+/** Log of a partition, as a queue's reads see it. */
+final class FakePartition {
+    private static final int RECORDS_IN_A_READ = 7;
+
+    final PartitionId id;
+    private final List<Optional<TaskRecord>> offsets = new ArrayList<>();
+    private final NavigableMap<Long, Integer> epochs = new TreeMap<>(Map.of(0L, 0));
+    private long startOffset;
+
+    FakePartition(long topic, int partition) {
+        id = new PartitionId(new TopicId(1, topic), partition);
+    }
+
+    long startOffset() {
+        return startOffset;
+    }
+
+    long endOffset() {
+        return offsets.size();
+    }
+
+    private record Sized(int bytes) implements TaskRecord.Content {
+        @Override
+        public long heapBytes() {
+            return bytes + 160L;
+        }
+    }
+
+    TaskRecord append(long keyHash, long timeMs, long dueMs, Optional<String> defect, int bytes) {
+        TaskRecord record =
+                new TaskRecord(
+                        endOffset(),
+                        epochs.lastEntry().getValue(),
+                        keyHash,
+                        timeMs,
+                        dueMs,
+                        defect,
+                        new Sized(bytes));
+        offsets.add(Optional.of(record));
+        return record;
+    }
+
+    /** Appends an offset without a record, as a transaction's marker is. */
+    void appendGap() {
+        offsets.add(Optional.empty());
+    }
+
+    void compactAway(long offset) {
+        offsets.set((int) offset, Optional.empty());
+    }
+
+    void deleteBelow(long offset) {
+        startOffset = Math.max(startOffset, offset);
+    }
+
+    /** Loses the records from {@code offset} on, in an unclean election. */
+    void truncate(long offset) {
+        int next = epochs.lastEntry().getValue() + 1;
+        offsets.subList((int) offset, offsets.size()).clear();
+        epochs.tailMap(offset, true).clear();
+        epochs.put(offset, next);
+    }
+
+    List<TaskRecord> recordsBelow(long offset) {
+        return offsets.stream().limit(offset).flatMap(Optional::stream).toList();
+    }
+
+    Read.Result read(LogPosition from) {
+        int epoch = from.leaderEpoch().orElse(Integer.MAX_VALUE);
+        long end =
+                epochs.entrySet().stream()
+                        .filter(each -> each.getValue() > epoch)
+                        .mapToLong(Map.Entry::getKey)
+                        .findFirst()
+                        .orElse(endOffset());
+        if (from.offset() > end) {
+            return new Read.Truncated(positionAt(end));
+        }
+        if (from.offset() < startOffset) {
+            return new Read.Deleted(startOffset);
+        }
+        long next = Math.min(endOffset(), from.offset() + RECORDS_IN_A_READ);
+        return new Read.Records(
+                offsets.subList((int) from.offset(), (int) next).stream()
+                        .flatMap(Optional::stream)
+                        .toList(),
+                next == from.offset() ? from : positionAt(next));
+    }
+
+    private LogPosition positionAt(long offset) {
+        return new LogPosition(
+                offset,
+                offset == 0
+                        ? OptionalInt.empty()
+                        : OptionalInt.of(epochs.lowerEntry(offset).getValue()));
+    }
+}

@@ -1,0 +1,254 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.cluster.FeatureLevel;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/** Coordinator of one queue, whose log commits at once and whose reads are answered at once. */
+final class QueueDriver {
+    static final String QUEUE = "mail";
+    static final long TIMEOUT_MS = 60_000;
+    static final int MAX_BYTES = 1 << 20;
+    static final long READ_WAIT_MS = 1_000;
+
+    /** Stream of a worker that polls again after each answer. */
+    final class Client {
+        final Holder holder;
+        final List<Dealt> tasks = new ArrayList<>();
+        final List<TaskId> lost = new ArrayList<>();
+        int maxTasks;
+        int maxBytes = MAX_BYTES;
+        boolean ends;
+        Delivery last;
+        long stream = ++streams;
+        Grant received = Grant.NONE;
+
+        private Client(Holder holder, int maxTasks) {
+            this.holder = holder;
+            this.maxTasks = maxTasks;
+        }
+
+        Optional<LogFailure> poll() {
+            return queue().poll(
+                            new Poll(holder, stream, maxTasks, maxBytes, received, ends), now());
+        }
+
+        /** Returns the offsets of all tasks that it has received and not settled. */
+        List<Long> offsets() {
+            return tasks.stream().map(task -> task.id().offset()).toList();
+        }
+
+        /** Settles the task that it received first. */
+        Optional<LogError> settle(Outcome outcome) {
+            return settle(tasks.remove(0).id(), outcome);
+        }
+
+        Optional<LogError> settle(TaskId id, Outcome outcome) {
+            Optional<LogFailure> failure = queue().settle(id, outcome, holder.principal(), now());
+            run();
+            return failure.map(LogFailure::error);
+        }
+
+        void die() {
+            clients.remove(this);
+            queue().leave(holder, stream, false, now());
+            pass(Workers.REJOIN_MS);
+        }
+    }
+
+    final FakePartition topic = new FakePartition(1, 0);
+    final FakePartition other = new FakePartition(1, 1);
+    final FakePartition deadTopic = new FakePartition(2, 0);
+    final List<QueueRecord> log = new ArrayList<>();
+    final List<DeadLetter> letters = new ArrayList<>();
+    final List<Client> clients = new ArrayList<>();
+    final QueueMemory memory;
+    Queues queues;
+    boolean isDeadTopicDown;
+    boolean areLeadersDown;
+    boolean reportsCommits;
+    long clockBehindMs;
+    int featureLevel = FeatureLevel.LEFT_DELAYS;
+    final List<Read> readsOfTasks = new ArrayList<>();
+    private final List<Read> reads = new ArrayList<>();
+    private final Map<Read, Long> waitEnds = new HashMap<>();
+    private long ms;
+    private long streams;
+    private int epoch;
+
+    QueueDriver(QueueSettings settings, long memoryBytes) {
+        memory = new QueueMemory(memoryBytes);
+        queues = Queues.begin(new QueueTable(), Grant.NONE, memory, now());
+        assertThat(queues.put(QUEUE, settings, new TreeMap<>(), true, new TreeMap<>(), now()))
+                .isEmpty();
+        queue().follow(List.of(topic.id, other.id), List.of(deadTopic.id), any -> true);
+        run();
+    }
+
+    static QueueSettings settings(boolean ordered, int maxAttempts, long delayMs, int maxOpen) {
+        return new QueueSettings(
+                "emails",
+                "mail.dead",
+                ordered,
+                OptionalInt.of(maxAttempts),
+                1_000,
+                8_000,
+                OptionalLong.of(TIMEOUT_MS),
+                delayMs,
+                maxOpen);
+    }
+
+    TaskQueue queue() {
+        return queues.find(QUEUE).orElseThrow();
+    }
+
+    Optional<LogFailure> delete() {
+        return queues.delete(QUEUE, featureLevel, false);
+    }
+
+    Moment now() {
+        return new Moment(ms, 1_000_000 + ms - clockBehindMs, OptionalLong.empty());
+    }
+
+    /** Appends a record for each key. */
+    void append(long... keys) {
+        for (long key : keys) {
+            topic.append(key, now().wallMs(), 0, Optional.empty(), 100);
+        }
+        run();
+    }
+
+    Client join(int maxTasks) {
+        return join(Optional.empty(), maxTasks);
+    }
+
+    Client join(Optional<String> principal, int maxTasks) {
+        Client client = new Client(new Holder(++streams, principal), maxTasks);
+        clients.add(client);
+        assertThat(client.poll()).isEmpty();
+        run();
+        return client;
+    }
+
+    void pass(long timeMs) {
+        for (long left = timeMs; left > 0; left -= 100) {
+            ms += Math.min(100, left);
+            queue().tick(now());
+            run();
+        }
+    }
+
+    /** Counts the unread records of a partition, as a survey does. */
+    void count(FakePartition partition) {
+        Optional<Read> read = queue().nextCensusRead(partition.id, partition.endOffset());
+        while (read.isPresent()
+                && queue().onCensusRead(read.get(), partition.read(read.get().from()))) {
+            read = queue().nextCensusRead(partition.id, partition.endOffset());
+        }
+    }
+
+    /** Replaces the coordinator by one that has read the log. */
+    void failOver() {
+        replaceCoordinator();
+        clients.forEach(Client::poll);
+        run();
+    }
+
+    /** Does the same, before any worker has noticed it. */
+    void replaceCoordinator() {
+        QueueTable table = new QueueTable();
+        log.forEach(table::apply);
+        queues.close();
+        reads.clear();
+        waitEnds.clear();
+        queues = Queues.begin(table, new Grant(++epoch, 0), memory, now());
+    }
+
+    /** Carries out decisions until nothing changes. */
+    void run() {
+        for (int round = 0; step(); round++) {
+            assertThat(round).describedAs("rounds without any time passing").isLessThan(5_000);
+        }
+    }
+
+    private boolean step() {
+        List<Delivery> deliveries = queue().deal(now());
+        List<DeadLetter> dying = queue().takeDeadLetters();
+        reads.addAll(queue().takeReads(now(), TaskReads.MAX_AT_ONCE));
+        log.addAll(queues.takeRecords());
+        if (reportsCommits) {
+            queues.onCommitted(queues.lastGrant());
+        }
+        deliveries.forEach(this::receive);
+        dying.forEach(this::bury);
+        boolean hasRead = reads.removeIf(this::answer);
+        return hasRead || !deliveries.isEmpty() || !dying.isEmpty();
+    }
+
+    private void receive(Delivery delivery) {
+        for (Client client : List.copyOf(clients)) {
+            if (client.stream == delivery.poll().stream()) {
+                client.last = delivery;
+                client.tasks.addAll(delivery.tasks());
+                client.lost.addAll(delivery.lost());
+                delivery.tasks().forEach(task -> client.received = task.id().grant());
+                client.ends |= delivery.stopped();
+                if (client.ends && delivery.idle()) {
+                    clients.remove(client);
+                } else {
+                    assertThat(client.poll()).isEmpty();
+                }
+            }
+        }
+    }
+
+    private void bury(DeadLetter letter) {
+        if (isDeadTopicDown) {
+            queue().onUnburied(letter.id(), LogFailure.of(LogError.DISK_FULL, "the disk is full"));
+            return;
+        }
+        letters.add(letter);
+        deadTopic.append(letter.record().keyHash(), now().wallMs(), 0, Optional.empty(), 100);
+        queue().onBuried(letter.id(), deadTopic.endOffset() - 1);
+    }
+
+    /** Returns false for a read that waits for records. */
+    private boolean answer(Read read) {
+        if (areLeadersDown) {
+            LogFailure why = LogFailure.of(LogError.LEADER_UNKNOWN, "the leader is down");
+            queue().onRead(read, new Read.Failed(why), now());
+            return true;
+        }
+        Read.Result result =
+                Stream.of(topic, other, deadTopic)
+                        .filter(each -> each.id.equals(read.partition()))
+                        .findFirst()
+                        .orElseThrow()
+                        .read(read.from());
+        if (read.ofCursor()
+                && result instanceof Read.Records found
+                && found.next().equals(read.from())
+                && ms < waitEnds.computeIfAbsent(read, any -> ms + READ_WAIT_MS)) {
+            return false;
+        }
+        if (!read.ofCursor()) {
+            readsOfTasks.add(read);
+        }
+        queue().onRead(read, result, now());
+        return true;
+    }
+}

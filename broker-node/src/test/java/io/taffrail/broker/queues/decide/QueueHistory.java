@@ -1,0 +1,529 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+
+/**
+ * Random history of a queue. Its log commits late, and a failover keeps any beginning of the rest.
+ * Reads and appends fail, streams break, and dead letters are redriven. Depending on the seed,
+ * workers also die or hang, the queue is reset, and records are deleted.
+ */
+final class QueueHistory {
+    private static final String QUEUE = "mail";
+
+    /** Seed from which jobs are scheduled, and an operator changes single ones. */
+    static final long FIRST_WITH_JOBS = 49;
+
+    private static final int STEPS = 600;
+    private static final int STEPS_TO_FINISH = 3_000;
+    private static final int DEADLY = 47; // one record in so many kills its workers
+    private static final long TIMEOUT_MS = 4_000;
+    private static final LogFailure OUTAGE = LogFailure.of(LogError.LEADER_UNKNOWN, "no leader");
+
+    private record Waiting(int endIndex, Runnable send) {}
+
+    private final class Client {
+        final Holder holder = new Holder(++ids, Optional.empty());
+        final int maxTasks = 1 + random.nextInt(40);
+        final List<TaskId> running = new ArrayList<>();
+        final Map<TaskId, Outcome> unanswered = new LinkedHashMap<>();
+        long stream = ++ids;
+        Grant received = Grant.NONE;
+
+        /** Tasks from the present coordinator, which alone knows those that it has taken away. */
+        final Set<TaskId> recent = new HashSet<>();
+
+        boolean polls;
+        long hangsUntilMs;
+    }
+
+    private final Random random;
+    private final QueueBug bug;
+    private final boolean isRough;
+    private final boolean isSparse; // so that workers wait for records
+    private final Optional<HistoryOperator> operator;
+    private final QueueLedger ledger;
+    private final QueueMemory memory;
+    private final List<FakePartition> partitions =
+            List.of(new FakePartition(1, 0), new FakePartition(1, 1));
+    private final FakePartition deadTopic = new FakePartition(2, 0);
+    private final Map<List<Object>, TaskId> latest = new HashMap<>();
+    private final int stepsOfACoordinator;
+    private final List<Client> clients = new ArrayList<>();
+    private final List<QueueRecord> log = new ArrayList<>();
+    private final Deque<Waiting> outbox = new ArrayDeque<>();
+    private final List<Read> reads = new ArrayList<>();
+    private final List<Runnable> answers = new ArrayList<>(); // of the present step
+    private Queues queues;
+    private boolean hasFaults = true;
+    private int committed;
+    private int epoch;
+    private long ms;
+    private long ids;
+    private long crashLoopUntilMs; // all workers die of any task, which makes many suspects
+
+    QueueHistory(long seed, QueueBug bug) {
+        this.random = new Random(seed * 0x9E3779B97F4A7C15L);
+        this.bug = bug;
+        this.isRough = seed % 2 == 0;
+        boolean isOrdered = seed / 2 % 2 == 0;
+        this.stepsOfACoordinator = seed / 4 % 2 == 0 ? 25 : 200;
+        this.isSparse = seed / 8 % 2 == 1;
+        this.ledger = new QueueLedger(isOrdered);
+        ledger.onRedrive(deadTopic.id, 0);
+        this.operator =
+                seed < FIRST_WITH_JOBS
+                        ? Optional.empty()
+                        : Optional.of(new HistoryOperator(random, ledger, answers, isRough));
+        this.memory = new QueueMemory(random.nextBoolean() ? 512 << 10 : 64 << 20);
+        queues = Queues.begin(new QueueTable(), Grant.NONE, memory, now());
+        QueueSettings settings =
+                new QueueSettings(
+                        "emails",
+                        "mail.dead",
+                        isOrdered,
+                        OptionalInt.of(4),
+                        200,
+                        1_000,
+                        isRough ? OptionalLong.of(TIMEOUT_MS) : OptionalLong.empty(),
+                        0,
+                        random.nextBoolean() ? 5 : 200);
+        assertThat(queues.put(QUEUE, settings, new TreeMap<>(), true, new TreeMap<>(), now()))
+                .isEmpty();
+        log.addAll(queues.takeRecords());
+        committed = log.size();
+        follow();
+        IntStream.range(0, 3).forEach(any -> clients.add(new Client()));
+        if (isRough) {
+            ledger.onLossOfTasks();
+        }
+    }
+
+    /** Runs the history, and fails if an invariant does not hold. */
+    void run() {
+        for (int step = 0; step < STEPS; step++) {
+            if (!isSparse || happens(4)) {
+                append();
+            }
+            disturb();
+            step();
+        }
+        hasFaults = false;
+        if (operator.isPresent()) {
+            operator.get().control(queue(), Controls.NONE, queues.lastGrant());
+            ledger.onRedrive(deadTopic.id, deadTopic.endOffset());
+            queue().redrive(deadTopic.id, deadTopic.endOffset());
+        }
+        for (int step = 0; step < STEPS_TO_FINISH && !isFinished(); step++) {
+            step();
+        }
+        assertThat(isFinished())
+                .describedAs("4: the queue is finished, at %s", queue().figures())
+                .isTrue();
+        ledger.requireRedrivenEnded();
+        long deleted = partitions.stream().mapToLong(ledger::requireAllEnded).sum();
+        assertThat(queue().figures().entry().expired())
+                .describedAs("1: expired")
+                .isGreaterThanOrEqualTo(deleted);
+        for (FakePartition each : List.of(partitions.get(0), partitions.get(1), deadTopic)) {
+            ledger.requireTrueEndings(each, queue().jobs(now()));
+            queue().onLogStart(each.id, each.endOffset());
+        }
+        ms += Workers.LEASE_MS;
+        queue().tick(now());
+        write();
+        assertThat(memory.usedBytes() - 3L * Lane.BYTES)
+                .describedAs(
+                        "Q8: memory without work, but with a page of history for each partition")
+                .isIn(0L, 1L * Endings.PAGE_BYTES, 2L * Endings.PAGE_BYTES);
+    }
+
+    private boolean isFinished() {
+        QueueFigures figures = queue().figures();
+        return figures.partitions().stream().allMatch(each -> each.open() == 0 && isAtEnd(each));
+    }
+
+    private boolean isAtEnd(QueueFigures.Partition figures) {
+        LogPosition position = figures.cursor().position();
+        if (figures.cursor().limit().isPresent()) {
+            return position.offset()
+                    >= Math.min(deadTopic.endOffset(), figures.cursor().limit().getAsLong());
+        }
+        return partition(figures.id()).read(position).equals(new Read.Records(List.of(), position));
+    }
+
+    private TaskQueue queue() {
+        return queues.find(QUEUE).orElseThrow();
+    }
+
+    private Moment now() {
+        return new Moment(ms, ms, OptionalLong.empty());
+    }
+
+    private FakePartition partition(PartitionId id) {
+        return id.equals(deadTopic.id) ? deadTopic : partitions.get(id.partition());
+    }
+
+    private boolean happens(int oneIn) {
+        return hasFaults && random.nextInt(oneIn) == 0;
+    }
+
+    private <T> T oneOf(List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private void follow() {
+        queue().follow(
+                        partitions.stream().map(each -> each.id).toList(),
+                        List.of(deadTopic.id),
+                        any -> true);
+    }
+
+    // The world
+
+    private void append() {
+        FakePartition partition = oneOf(partitions);
+        if (happens(10)) {
+            partition.appendGap();
+        }
+        for (int burst = operator.isEmpty() ? 0 : happens(300) ? 300 : 1; burst > 0; burst--) {
+            partition.append(0, ms, ms + random.nextInt(8_000), Optional.empty(), 100);
+        }
+        partition.append(
+                random.nextInt(8),
+                ms,
+                happens(8) ? ms + random.nextInt(5_000) : 0,
+                Optional.of("no time").filter(any -> happens(50)),
+                happens(20) ? 100_000 : 100);
+    }
+
+    private void disturb() {
+        Client client = oneOf(clients);
+        FakePartition partition = oneOf(partitions);
+        if (operator.isPresent()
+                && operator.get()
+                        .act(queue(), happens(3) ? deadTopic : partition, queues.lastGrant(), now())
+                && happens(10)) {
+            write();
+            answers.clear();
+            failOver();
+        }
+        if (happens(stepsOfACoordinator)) {
+            failOver();
+        }
+        if (happens(15)) {
+            reconnect(client);
+        }
+        if (isRough && happens(40)) {
+            kill(client);
+        }
+        if (isRough && happens(200)) {
+            client.hangsUntilMs = ms + TIMEOUT_MS + 2_000;
+        }
+        if (isRough && happens(300)) {
+            crashLoopUntilMs = ms + 1_000;
+        }
+        if (isRough && happens(150)) {
+            partition.deleteBelow(partition.endOffset() - random.nextInt(30));
+            queue().onLogStart(partition.id, happens(2) ? partition.startOffset() : 0);
+        }
+        if (happens(5)) {
+            queue().nextCensusRead(partition.id, partition.endOffset())
+                    .ifPresent(read -> queue().onCensusRead(read, partition.read(read.from())));
+        }
+        if (happens(100)) {
+            ledger.onRedrive(deadTopic.id, deadTopic.endOffset());
+            queue().redrive(
+                            deadTopic.id,
+                            bug == QueueBug.REDRIVE_WITHOUT_LIMIT
+                                    ? Long.MAX_VALUE
+                                    : deadTopic.endOffset());
+        }
+        if (isRough && operator.isPresent() && happens(150)) {
+            endRedrive();
+        }
+        if (isRough && happens(200)) {
+            reset(partition);
+        }
+    }
+
+    private void kill(Client client) {
+        queue().leave(client.holder, client.stream, happens(3), now());
+        clients.set(clients.indexOf(client), new Client());
+    }
+
+    /** Skips all records of a partition. The coordinator may fail while it writes that. */
+    private void reset(FakePartition partition) {
+        long offset = partition.endOffset();
+        ledger.onResetAsked(partition);
+        queue().reset(partition.id, new LogPosition(offset, OptionalInt.empty()));
+        Grant generation = figures(partition.id).cursor().generation();
+        write();
+        if (happens(2)) {
+            failOver();
+        }
+        if (figures(partition.id).cursor().generation().equals(generation)) {
+            answers.add(() -> ledger.onResetStored(partition.id, offset));
+        }
+    }
+
+    private void endRedrive() {
+        queue().endRedrive();
+        write();
+        if (happens(2)) {
+            failOver();
+        }
+    }
+
+    private QueueFigures.Partition figures(PartitionId id) {
+        return queue().partitions().stream()
+                .filter(each -> each.id().equals(id))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    /** Opens another stream. The former one gets no more answers, and may or may not leave. */
+    private void reconnect(Client client) {
+        long former = client.stream;
+        client.stream = ++ids;
+        client.polls = false;
+        if (bug == QueueBug.NO_RESEND) {
+            client.received = queues.lastGrant();
+        }
+        poll(client);
+        if (!happens(3)) {
+            queue().leave(client.holder, former, false, now());
+        }
+    }
+
+    private void failOver() {
+        operator.ifPresent(HistoryOperator::onFailover);
+        log.subList(committed + random.nextInt(log.size() - committed + 1), log.size()).clear();
+        committed = log.size();
+        outbox.clear();
+        reads.clear();
+        queues.close();
+        assertThat(memory.usedBytes()).describedAs("Q8: memory of a closed coordinator").isZero();
+        QueueTable table = new QueueTable();
+        bug.read(log).forEach(table::apply);
+        ledger.onFailover(log);
+        queues =
+                Queues.begin(
+                        table,
+                        new Grant(bug == QueueBug.GRANTS_REUSED ? 0 : ++epoch, 0),
+                        memory,
+                        now());
+        follow();
+        for (Client client : clients) {
+            client.polls = false;
+            client.recent.clear();
+        }
+    }
+
+    // The coordinator
+
+    private void step() {
+        ms += random.nextInt(150);
+        queue().tick(now());
+        List.copyOf(clients).forEach(this::work);
+        reads.removeIf(read -> !happens(2) && answer(read));
+        bug.corrupt(queue());
+        Grant before = queues.lastGrant();
+        List<Delivery> deliveries = queue().deal(now());
+        operator.ifPresent(watching -> watching.onDeal(queue().controls(), deliveries, before, ms));
+        List<DeadLetter> letters = queue().takeDeadLetters();
+        reads.addAll(queue().takeReads(now(), 2));
+        write();
+        deliveries.forEach(this::onDealt);
+        outbox.addAll(answers.stream().map(send -> new Waiting(log.size(), send)).toList());
+        answers.clear();
+        for (Delivery delivery : deliveries) {
+            if (delivery.isReserved()) {
+                assertThat(log.subList(0, committed))
+                        .describedAs("Q17: the reservation is committed")
+                        .anyMatch(record -> reserves(record, delivery.tasks().get(0).id()));
+                receive(delivery);
+            } else {
+                outbox.add(new Waiting(log.size(), () -> receive(delivery)));
+            }
+        }
+        letters.forEach(letter -> outbox.add(new Waiting(log.size(), () -> bury(letter))));
+        if (deliveries.stream().anyMatch(Delivery::isReserved) && happens(2)) {
+            failOver(); // while only the reservation may tell who has the task
+        }
+        committed = happens(2) ? committed : log.size();
+        while (!outbox.isEmpty()
+                && (outbox.peek().endIndex <= committed
+                        || bug == QueueBug.SENT_BEFORE_THE_COMMIT)) {
+            outbox.remove().send.run();
+        }
+    }
+
+    private static boolean reserves(QueueRecord record, TaskId id) {
+        return record instanceof QueueRecord.OfCursor cursor
+                && cursor.value()
+                        .flatMap(QueueRecord.Cursor::reservation)
+                        .map(Reservation::grant)
+                        .equals(Optional.of(id.grant()));
+    }
+
+    private void write() {
+        List<QueueRecord> records = bug.written(queues.takeRecords());
+        log.addAll(records);
+        ledger.onWritten(records);
+        Grant last = queues.lastGrant();
+        if (bug == QueueBug.RESERVATION_USED_BEFORE_ITS_COMMIT) {
+            queues.onCommitted(last);
+        } else {
+            outbox.add(new Waiting(log.size(), () -> queues.onCommitted(last)));
+        }
+    }
+
+    private void onDealt(Delivery delivery) {
+        ledger.onDealt(delivery);
+        delivery.tasks().forEach(task -> latest.put(recordOf(task.id()), task.id()));
+        if (bug == QueueBug.HUNG_WORKER_REFILLED) {
+            delivery.lost()
+                    .forEach(id ->
+                            queue().settle(id, new Outcome.Release(), Optional.empty(), now()));
+        }
+    }
+
+    private static List<Object> recordOf(TaskId id) {
+        return List.of(id.partition(), id.offset());
+    }
+
+    private boolean answer(Read read) {
+        if (bug == QueueBug.RETRY_NEEDS_ROOM
+                && !read.ofCursor()
+                && figures(read.partition()).open() >= queue().settings().maxOpen()) {
+            return false;
+        }
+        Read.Result outage =
+                bug == QueueBug.OUTAGE_AS_EXPIRY && !read.ofCursor()
+                        ? new Read.Deleted(read.from().offset() + 1)
+                        : new Read.Failed(OUTAGE);
+        queue().onRead(
+                        read,
+                        happens(15) ? outage : partition(read.partition()).read(read.from()),
+                        now());
+        return true;
+    }
+
+    private void bury(DeadLetter letter) {
+        boolean fails = happens(4);
+        if (!fails) {
+            ledger.onDeadLetter(letter);
+            deadTopic.append(0, ms, 0, Optional.empty(), 100);
+        }
+        if (fails && bug != QueueBug.FINISHED_BEFORE_THE_APPEND) {
+            queue().onUnburied(letter.id(), OUTAGE);
+        } else {
+            queue().onBuried(letter.id(), Math.max(0, deadTopic.endOffset() - 1));
+        }
+    }
+
+    // The workers
+
+    private void poll(Client client) {
+        if (!client.polls) {
+            client.polls =
+                    queue().poll(
+                                    new Poll(
+                                            client.holder,
+                                            client.stream,
+                                            client.maxTasks,
+                                            150_000,
+                                            client.received,
+                                            false),
+                                    now())
+                            .isEmpty();
+        }
+    }
+
+    private void receive(Delivery delivery) {
+        for (Client client : clients) {
+            if (client.stream == delivery.poll().stream()) {
+                client.polls = false;
+                for (Dealt task : delivery.tasks()) {
+                    ledger.onDelivery(
+                            partition(task.id().partition()), task, client.holder.workerId(), ms);
+                    client.running.add(task.id());
+                    client.recent.add(task.id());
+                    client.received = task.id().grant();
+                }
+                assertThat(
+                                client.running.stream()
+                                                .filter(id ->
+                                                        !isRough || client.recent.contains(id))
+                                                .count()
+                                        <= client.maxTasks)
+                        .describedAs("Q3: the worker has room")
+                        .isTrue();
+            }
+        }
+    }
+
+    private void work(Client client) {
+        if (isRough
+                && hasFaults
+                && client.running.stream()
+                        .anyMatch(id ->
+                                ms < crashLoopUntilMs || id.offset() % DEADLY == DEADLY - 1)) {
+            kill(client);
+            return;
+        }
+        poll(client);
+        if (ms >= client.hangsUntilMs && !client.running.isEmpty() && !happens(3)) {
+            TaskId id = client.running.remove(random.nextInt(client.running.size()));
+            client.unanswered.put(id, outcome());
+            ledger.onOutcome(id, client.unanswered.get(id));
+        }
+        client.unanswered.forEach((id, outcome) -> { // repeated until the answer arrives
+            Optional<LogFailure> failure =
+                    queue().settle(
+                                    bug == QueueBug.ANY_GRANT_SETTLES
+                                            ? latest.get(recordOf(id))
+                                            : id,
+                                    outcome,
+                                    Optional.empty(),
+                                    now());
+            answers.add(() -> {
+                client.unanswered.remove(id);
+                ledger.onAnswer(id, outcome, failure);
+            });
+        });
+    }
+
+    private Outcome outcome() {
+        if (happens(4)) {
+            return new Outcome.Retry("busy", OptionalLong.empty());
+        }
+        if (happens(20)) {
+            return happens(2) ? new Outcome.Reject("invalid") : new Outcome.Release();
+        }
+        return new Outcome.Done();
+    }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.model.LogFailure;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+
+/** Checks the invariants of queues from what workers and topics have seen. Knows no planted bug. */
+final class QueueLedger {
+    /** Record of a partition. One offset can have several, after an unclean election. */
+    private record Key(PartitionId partition, long offset, int leaderEpoch) {
+        static Key of(PartitionId partition, TaskRecord record) {
+            return new Key(partition, record.offset(), record.leaderEpoch());
+        }
+    }
+
+    private final boolean isOrdered;
+    private final Map<TaskId, Key> keys = new HashMap<>();
+    private final Map<TaskId, Long> receivers = new HashMap<>();
+    private final Set<TaskId> failed = new HashSet<>();
+    private final Map<Key, Integer> failures = new HashMap<>();
+    private final Map<Key, TaskId> running = new HashMap<>();
+    private final Set<Key> ended = new HashSet<>(); // done by a worker, or in the dead topic
+    private final Set<Key> confirmed = new HashSet<>();
+    private final Map<Key, Set<Job.State>> endings = new HashMap<>(); // that were attempted
+    private final Map<PartitionId, Long> resets = new HashMap<>();
+    private final Map<PartitionId, Long> redrives = new HashMap<>();
+    private final Map<List<Object>, List<StoredTask>> pages = new HashMap<>();
+    private final Set<TaskId> dealt = new HashSet<>();
+    private final Set<Key> hastened = new HashSet<>();
+    private final Set<Key> redriven = new HashSet<>();
+    private Optional<Grant> pausedAfter = Optional.empty();
+    private boolean isCalm = true;
+
+    QueueLedger(boolean isOrdered) {
+        this.isOrdered = isOrdered;
+    }
+
+    /** Notes that tasks may from now on be taken from their workers. */
+    void onLossOfTasks() {
+        isCalm = false;
+    }
+
+    /** Notes that an operator has asked to skip the records of a partition. */
+    void onResetAsked(FakePartition partition) {
+        partition
+                .recordsBelow(partition.endOffset())
+                .forEach(record -> {
+                    ended.add(Key.of(partition.id, record));
+                    mayEnd(Key.of(partition.id, record), Job.State.DROPPED);
+                });
+    }
+
+    void onResetStored(PartitionId partition, long offset) {
+        resets.put(partition, offset);
+    }
+
+    void onRedrive(PartitionId partition, long endOffset) {
+        redrives.put(partition, endOffset);
+    }
+
+    /** Notes an operator's change, which may be lost. Returns its confirmation. */
+    Runnable onAction(PartitionId partition, TaskRecord record, Job.Action action) {
+        Key key = Key.of(partition, record);
+        boolean ends = action == Job.Action.CANCEL || action == Job.Action.DISCARD;
+        (ends ? ended : hastened).add(key);
+        if (ends) {
+            mayEnd(key, action == Job.Action.CANCEL ? Job.State.CANCELLED : Job.State.DISCARDED);
+        }
+        return () -> {
+            if (ends) {
+                confirmed.add(key);
+            } else if (action == Job.Action.REDRIVE) {
+                redriven.add(key);
+            }
+        };
+    }
+
+    /** Notes the last grant before a confirmed pause, or that it may have ended. */
+    void onPause(Optional<Grant> lastGrant) {
+        pausedAfter = lastGrant;
+    }
+
+    void requireRedrivenEnded() {
+        assertThat(redriven)
+                .describedAs("1: letters that were redriven singly")
+                .allMatch(ended::contains);
+    }
+
+    /** Follows the pages in the log. */
+    void onWritten(List<QueueRecord> records) {
+        for (QueueRecord record : records) {
+            if (record instanceof QueueRecord.OfPage page) {
+                pages.put(
+                        List.of(page.partition(), page.number()),
+                        page.value().map(QueueRecord.Page::tasks).orElse(List.of()));
+            }
+        }
+    }
+
+    void onFailover(List<QueueRecord> log) {
+        pages.clear();
+        onWritten(log);
+    }
+
+    /** Checks a delivery that is written, and may never be sent. */
+    void onDealt(Delivery delivery) {
+        List<Grant> suspects =
+                pages.values().stream()
+                        .flatMap(List::stream)
+                        .filter(task -> task.state() == StoredTask.State.HELD && task.losses() >= 2)
+                        .filter(task -> task.holder().equals(Optional.of(delivery.poll().holder())))
+                        .map(StoredTask::grant)
+                        .toList();
+        for (Dealt task : delivery.tasks()) {
+            if (dealt.add(task.id()) && suspects.contains(task.id().grant())) {
+                assertThat(suspects).describedAs("Q6: the suspects of a worker").hasSize(1);
+            }
+        }
+    }
+
+    void onDelivery(FakePartition partition, Dealt task, long workerId, long wallMs) {
+        Key key = Key.of(partition.id, task.record());
+        assertThat(confirmed)
+                .describedAs("2: a confirmed task is delivered again")
+                .doesNotContain(key);
+        assertThat(wallMs)
+                .describedAs("Q9: the time of %s", key)
+                .isGreaterThanOrEqualTo(hastened.contains(key) ? 0 : task.record().dueMs());
+        assertThat(pausedAfter.filter(task.id().grant()::isAfter))
+                .describedAs("7: a grant after the pause")
+                .isEmpty();
+        assertThat(receivers.computeIfAbsent(task.id(), any -> workerId))
+                .describedAs("Q5: the receiver of %s", task.id())
+                .isEqualTo(workerId);
+        assertThat(key.offset)
+                .describedAs("Q13: a task from before the reset")
+                .isGreaterThanOrEqualTo(resets.getOrDefault(partition.id, 0L));
+        assertThat(key.offset)
+                .describedAs("Q11: a dead letter that no redrive covers")
+                .isLessThan(
+                        hastened.contains(key)
+                                ? Long.MAX_VALUE
+                                : redrives.getOrDefault(partition.id, Long.MAX_VALUE));
+        keys.put(task.id(), key);
+        if (isCalm) {
+            assertThat(running.computeIfAbsent(key, any -> task.id()))
+                    .describedAs("3: the holder of %s", key)
+                    .isEqualTo(task.id());
+            assertThat(task.attempt())
+                    .describedAs("3: the attempt of %s", key)
+                    .isEqualTo(1 + failures.getOrDefault(key, 0));
+        }
+        if (isOrdered && task.record().keyHash() != 0) {
+            partition.recordsBelow(key.offset).stream()
+                    .filter(earlier ->
+                            earlier.keyHash() == task.record().keyHash()
+                                    && earlier.leaderEpoch() <= key.leaderEpoch)
+                    .forEach(earlier ->
+                            requireEnded("Q7: " + key + " overtakes", partition, earlier));
+        }
+    }
+
+    /** Notes that a worker has sent an outcome, which may or may not arrive. */
+    void onOutcome(TaskId id, Outcome outcome) {
+        Key key = keys.get(id);
+        running.remove(key, id);
+        if (outcome instanceof Outcome.Done) {
+            ended.add(key);
+            mayEnd(key, Job.State.DONE);
+        } else if (outcome instanceof Outcome.Retry && failed.add(id)) {
+            failures.merge(key, 1, Integer::sum);
+        }
+    }
+
+    void onAnswer(TaskId id, Outcome outcome, Optional<LogFailure> failure) {
+        if (outcome instanceof Outcome.Done && failure.isEmpty()) {
+            confirmed.add(keys.get(id));
+        }
+        assertThat(isCalm && outcome instanceof Outcome.Done && failure.isPresent())
+                .describedAs("3: %s is refused: %s", id, failure)
+                .isFalse();
+    }
+
+    void onDeadLetter(DeadLetter letter) {
+        ended.add(Key.of(letter.id().partition(), letter.record()));
+    }
+
+    private void requireEnded(String what, FakePartition partition, TaskRecord record) {
+        Key key = Key.of(partition.id, record);
+        assertThat(record.offset() < partition.startOffset() || ended.contains(key))
+                .describedAs("%s %s", what, key)
+                .isTrue();
+    }
+
+    /** Checks that all records have ended, or were deleted. Returns the number of the latter. */
+    long requireAllEnded(FakePartition partition) {
+        List<TaskRecord> records = partition.recordsBelow(partition.endOffset());
+        records.forEach(record -> requireEnded("1: the queue has skipped", partition, record));
+        return records.stream()
+                .filter(record -> !ended.contains(Key.of(partition.id, record)))
+                .count();
+    }
+
+    private void mayEnd(Key key, Job.State ending) {
+        endings.computeIfAbsent(key, any -> new HashSet<>()).add(ending);
+    }
+
+    /** Checks that no job claims an ending that it has not had. */
+    void requireTrueEndings(FakePartition partition, Jobs jobs) {
+        for (TaskRecord record : partition.recordsBelow(partition.endOffset())) {
+            Key key = Key.of(partition.id, record);
+            Job.State state =
+                    jobs.find(partition.id, key.offset, OptionalInt.of(key.leaderEpoch))
+                            .orElseThrow()
+                            .state();
+            if (state.hasEnded()
+                    && state != Job.State.UNKNOWN
+                    && key.offset >= partition.startOffset()) {
+                assertThat(endings.getOrDefault(key, Set.of()))
+                        .describedAs("Q25: the ending of %s", key)
+                        .contains(state);
+            }
+        }
+    }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.admin;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DeleteRecordsRequest;
+import io.taffrail.api.v1.DeleteRecordsTarget;
+import io.taffrail.api.v1.PartitionRef;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.protocol.convert.KafkaErrors;
+import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.config.TopicSetting;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.DeleteRecordsRequestData;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
+import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
+import org.apache.kafka.common.message.DeleteRecordsResponseData;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsPartitionResult;
+import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTopicResult;
+import org.apache.kafka.common.protocol.Errors;
+
+/** DeleteRecords: moves the start of logs forward. */
+public final class DeleteRecordsHandler {
+    private static final long HIGH_WATERMARK = -1;
+
+    private DeleteRecordsHandler() {}
+
+    public static CompletableFuture<DeleteRecordsResponseData> answer(
+            DeleteRecordsRequestData request, Call call) {
+        Set<String> compacted = new HashSet<>();
+        return call.each(
+                        request.topics(),
+                        topic ->
+                                isOnlyCompacted(call, topic.name())
+                                        .thenApply(is -> is && compacted.add(topic.name())))
+                .thenCompose(checked -> delete(request, call, compacted));
+    }
+
+    /** Leaves a refusal of the topic to the deletion, which names its error. */
+    private static CompletableFuture<Boolean> isOnlyCompacted(Call call, String topic) {
+        return Topics.describe(call.caller(), topic)
+                .thenApply(found ->
+                        !TopicConfigs.valueOf(found, TopicSetting.CLEANUP_POLICY.key())
+                                .contains("delete"))
+                .exceptionallyCompose(thrown ->
+                        Failures.passes(Failures.of(thrown))
+                                ? failedFuture(thrown)
+                                : completedFuture(false));
+    }
+
+    private static CompletableFuture<DeleteRecordsResponseData> delete(
+            DeleteRecordsRequestData request, Call call, Set<String> compacted) {
+        DeleteRecordsResponseData response = new DeleteRecordsResponseData();
+        DeleteRecordsRequest.Builder wish = DeleteRecordsRequest.newBuilder();
+        List<DeleteRecordsPartitionResult> pending = new ArrayList<>();
+        for (DeleteRecordsTopic topic : request.topics()) {
+            DeleteRecordsTopicResult answers = new DeleteRecordsTopicResult().setName(topic.name());
+            response.topics().add(answers);
+            for (DeleteRecordsPartition each : topic.partitions()) {
+                DeleteRecordsPartitionResult answer =
+                        new DeleteRecordsPartitionResult()
+                                .setPartitionIndex(each.partitionIndex())
+                                .setLowWatermark(-1);
+                answers.partitions().add(answer);
+                if (compacted.contains(topic.name())) {
+                    answer.setErrorCode(Errors.POLICY_VIOLATION.code());
+                    continue;
+                }
+                if (each.offset() < HIGH_WATERMARK) {
+                    answer.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
+                    continue;
+                }
+                DeleteRecordsTarget.Builder target =
+                        wish.addTargetsBuilder()
+                                .setPartition(
+                                        PartitionRef.newBuilder()
+                                                .setTopic(topic.name())
+                                                .setPartition(each.partitionIndex()));
+                if (each.offset() != HIGH_WATERMARK) {
+                    target.setBeforeOffset(each.offset());
+                }
+                pending.add(answer);
+            }
+        }
+        return call.caller()
+                .call(AdminServiceGrpc.getDeleteRecordsMethod(), wish.build())
+                .handle((deleted, thrown) -> {
+                    for (int i = 0; i < pending.size(); i++) {
+                        if (thrown == null && !deleted.getResults(i).hasError()) {
+                            pending.get(i)
+                                    .setLowWatermark(deleted.getResults(i).getLogStartOffset());
+                        } else {
+                            LogFailure failure =
+                                    thrown == null
+                                            ? Failures.of(deleted.getResults(i).getError())
+                                            : Failures.of(thrown);
+                            pending.get(i)
+                                    .setErrorCode(
+                                            (Failures.passes(failure)
+                                                            ? KafkaErrors.ofPartition(failure)
+                                                            : KafkaErrors.ofTopic(failure))
+                                                    .code());
+                        }
+                    }
+                    return response;
+                });
+    }
+}

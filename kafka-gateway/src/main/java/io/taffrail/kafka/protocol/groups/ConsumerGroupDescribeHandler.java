@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.groups;
+
+import com.google.common.base.Strings;
+import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.group.ConsumerGroupView;
+import io.taffrail.kafka.group.Profile;
+import io.taffrail.kafka.group.Subscription;
+import io.taffrail.kafka.protocol.session.AuthorizedOperations;
+import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.TopicIds;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * ConsumerGroupDescribe: groups of the newer protocol. Clients ask about all others with
+ * DescribeGroups.
+ */
+public final class ConsumerGroupDescribeHandler {
+    private static final byte CONSUMER = 1;
+
+    private ConsumerGroupDescribeHandler() {}
+
+    public static CompletableFuture<ConsumerGroupDescribeResponseData> answer(
+            ConsumerGroupDescribeRequestData request, Call call) {
+        var groups =
+                call.each(
+                        request.groupIds(),
+                        id ->
+                                describe(call, id)
+                                        .exceptionally(thrown ->
+                                                refusal(
+                                                        Refusals.ofGroup(id, Failures.of(thrown)),
+                                                        Failures.of(thrown).message()))
+                                        .thenApply(group -> group.setGroupId(id)));
+        return AuthorizedOperations.ifAsked(
+                        request.includeAuthorizedOperations(),
+                        call,
+                        groups,
+                        (allowed, all) ->
+                                all.stream()
+                                        .filter(group -> group.errorCode() == 0)
+                                        .forEach(group ->
+                                                group.setAuthorizedOperations(
+                                                        allowed.onGroup(group.groupId()))))
+                .thenApply(new ConsumerGroupDescribeResponseData()::setGroups);
+    }
+
+    /** Asks the cluster first, which checks the caller's permission. */
+    private static CompletableFuture<DescribedGroup> describe(Call call, String groupId) {
+        Caller caller = call.caller();
+        return Groups.describe(caller, groupId)
+                .thenCompose(stored -> call.coordinator().describe(groupId))
+                .thenCompose(hosted ->
+                        hosted.orElse(null) instanceof ConsumerGroupView group
+                                ? Subscriptions.resolve(caller, topicsOf(group))
+                                        .thenApply(allowed -> of(group))
+                                : CompletableFuture.completedFuture(
+                                        refusal(
+                                                Errors.GROUP_ID_NOT_FOUND,
+                                                "the group has no members of the newer protocol at this coordinator")));
+    }
+
+    /**
+     * Returns the names that a pattern may have found, which the caller must be allowed to see too
+     * (N5).
+     */
+    private static Subscription topicsOf(ConsumerGroupView group) {
+        return new Subscription(
+                group.members().stream()
+                        .flatMap(member -> member.topics().stream())
+                        .map(Subscription.Topic::name)
+                        .distinct()
+                        .toList(),
+                "");
+    }
+
+    private static DescribedGroup refusal(Errors error, String why) {
+        return new DescribedGroup().setErrorCode(error.code()).setErrorMessage(why);
+    }
+
+    private static DescribedGroup of(ConsumerGroupView group) {
+        return new DescribedGroup()
+                .setGroupState(GroupReports.consumerState(group.state()))
+                .setGroupEpoch(group.epoch())
+                .setAssignmentEpoch(group.epoch())
+                .setAssignorName(group.assignor().name().toLowerCase(Locale.ROOT))
+                .setMembers(
+                        group.members().stream().map(ConsumerGroupDescribeHandler::of).toList());
+    }
+
+    private static ConsumerGroupDescribeResponseData.Member of(ConsumerGroupView.Member member) {
+        Profile profile = member.profile();
+        return new ConsumerGroupDescribeResponseData.Member()
+                .setMemberId(member.identity().memberId())
+                .setInstanceId(member.identity().instanceId().orElse(null))
+                .setRackId(Strings.emptyToNull(profile.rack()))
+                .setMemberEpoch(member.epoch())
+                .setClientId(profile.clientId())
+                .setClientHost(GroupReports.host(profile.address()))
+                .setSubscribedTopicNames(profile.subscription().names())
+                .setSubscribedTopicRegex(profile.subscription().pattern())
+                .setAssignment(assignment(member.assigned()))
+                .setTargetAssignment(assignment(member.target()))
+                .setMemberType(CONSUMER);
+    }
+
+    private static ConsumerGroupDescribeResponseData.Assignment assignment(
+            Set<Subscription.Partition> partitions) {
+        return new ConsumerGroupDescribeResponseData.Assignment()
+                .setTopicPartitions(
+                        GroupReports.byTopic(
+                                partitions,
+                                (first, numbers) ->
+                                        new ConsumerGroupDescribeResponseData.TopicPartitions()
+                                                .setTopicId(
+                                                        TopicIds.toKafka(
+                                                                first.topicId().toString()))
+                                                .setTopicName(first.topic())
+                                                .setPartitions(numbers)));
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.session;
+
+import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Connections that have signed in with a password or a token. Asks the cluster whether their keys
+ * still count, and ends those whose user has changed (U3), or has taken their token's name (U7).
+ * The brokers end their calls by themselves, but an idle connection has none. Thread-safe.
+ */
+public final class SignedInUsers {
+    /** Time between two calls of {@link #review}. */
+    public static final Duration INTERVAL = Duration.ofMillis(500);
+
+    /** Limit for the cost. With more keys, they take turns. */
+    private static final int KEYS_IN_A_REVIEW = 100;
+
+    /** Sessions by their user's key, of which the next to review is first. */
+    private final Map<String, Set<Session>> sessions = new LinkedHashMap<>();
+
+    private final Set<String> asking = ConcurrentHashMap.newKeySet();
+
+    synchronized void add(String key, Session session) {
+        sessions.computeIfAbsent(key, first -> new HashSet<>()).add(session);
+    }
+
+    synchronized void remove(String key, Session session) {
+        sessions.computeIfPresent(
+                key, (same, all) -> all.remove(session) && all.isEmpty() ? null : all);
+    }
+
+    public synchronized void review() {
+        for (String key : sessions.keySet().stream().limit(KEYS_IN_A_REVIEW).toList()) {
+            Set<Session> all = sessions.remove(key);
+            sessions.put(key, all);
+            if (asking.add(key)) {
+                Session any = all.iterator().next();
+                any.thread().execute(() -> ask(key, any));
+            }
+        }
+    }
+
+    private void ask(String key, Session session) {
+        if (!session.hasIdentity()) {
+            asking.remove(key);
+            return; // its token has expired, and it may send a new one
+        }
+        var _ =
+                session.caller()
+                        .checkKey(key)
+                        .whenComplete((valid, thrown) -> {
+                            asking.remove(key);
+                            if (thrown != null) {
+                                onRefusal(key, Failures.of(thrown));
+                            }
+                        });
+    }
+
+    private void onRefusal(String key, LogFailure why) {
+        if (why.error() == LogError.BAD_CREDENTIALS
+                && !why.metadata().containsKey("token_expired_at")) {
+            sessionsOf(key).forEach(each -> each.end(why.message()));
+        }
+    }
+
+    private synchronized List<Session> sessionsOf(String key) {
+        return List.copyOf(sessions.getOrDefault(key, Set.of()));
+    }
+}
